@@ -23,7 +23,7 @@ paddock_stage(long
   waits running_recovery reused_data_restored reused_data_staging reused_data_trial follower_commit stale_names
   # Storage and memory
   backups stored_formats start_outcomes scrub_readers memory_faults diverged_replicas faults_disks
-  memory_returns response_memory refusals_short run_as_root tree_import
+  memory_returns response_memory slow_senders refusals_short run_as_root tree_import
   # Other programs as the reference
   apache_settings tls_trust tls_differential_short interop_session_timeouts interop_together_3.10.0 interop_fetch_3.10.0
   # etcd's and Consul's APIs

@@ -82,6 +82,7 @@ void MemoryGuard::share_free_memory() {
   const size_t buffer_bytes = buffer_budget(limit, gauge_.data_bytes());
   parts_.etcd.note_memory({gauge_.data_bytes(), limit, buffer_bytes});
   http::HttpServer::limit_responses(buffer_bytes);
+  parts_.clients.limit_uploads(upload_room(limit, gauge_.committed_bytes()));
 
   const size_t response_bytes = parts_.clients.response_bytes();
   const int64_t other_bytes = gauge_.data_bytes() - static_cast<int64_t>(response_bytes);

@@ -44,6 +44,10 @@ size_t buffer_budget(int64_t limit_bytes, int64_t used_bytes) {
   return static_cast<size_t>(std::max({free_bytes / 3, limit_bytes / 64, kSmallestResponseBudget}));
 }
 
+int64_t upload_room(int64_t limit_bytes, int64_t used_bytes) {
+  return limit_bytes == 0 ? INT64_MAX / 2 : limit_bytes / 100 * 66 - used_bytes;
+}
+
 size_t list_cache_budget(int64_t limit_bytes, int64_t other_bytes) {
   if (limit_bytes == 0) return SIZE_MAX;
   return static_cast<size_t>(std::max(limit_bytes / 100 * 68 - other_bytes, limit_bytes / 64));

@@ -21,7 +21,7 @@ struct MemoryBudget {
   size_t delta;          // one delta of the checkpoint
   size_t write_window;   // the writes in flight of this server's clients; the leader's window is twice that
   size_t learner_queue;  // unsent packets. The learners share the bytes of a transaction
-  size_t large_frames;   // large requests of ZooKeeper's clients, until they are submitted
+  size_t large_frames;   // large ZooKeeper requests that have a turn, until they are submitted
   size_t read_ahead;     // the input of all clients that wait
   size_t client_output;  // the unsent responses of one connection
   size_t history_write;  // one write to the history's files
@@ -40,6 +40,10 @@ size_t response_ceiling(int64_t limit_bytes, int64_t other_bytes, bool has_keysp
 // and those of the HTTP ports. Clients wait above it. `used_bytes` includes the buffers, so that all kinds
 // together stay below the warning. SIZE_MAX without a limit.
 size_t buffer_budget(int64_t limit_bytes, int64_t used_bytes);
+
+// The memory that is free for the large requests of ZooKeeper clients. They must not cause a warning or
+// stop etcd's calls. It can be negative, and is ample without a limit.
+int64_t upload_room(int64_t limit_bytes, int64_t used_bytes);
 
 // The bound on the cache of child lists. It gives way to other memory before health would warn, but always
 // keeps 1/64 of the limit, because a list costs the loop ten times as much without it.

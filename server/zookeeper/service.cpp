@@ -380,6 +380,14 @@ bool Service::is_rate_limited(ConnectionId connection) const {
          impl_->keep_alive.needs_read_ahead(*found, impl_->host.activity().ticked.monotonic);
 }
 
+// A dead client's session harms others only through its ephemeral nodes.
+int64_t Service::max_upload_wait_ms(ConnectionId connection) const {
+  const ClientConnection* const found = impl_->clients.find(connection);
+  if (found == nullptr) return 0;
+  const bool has_nodes = impl_->host.state().tree().ephemerals_held(found->session.value).nodes > 0;
+  return has_nodes ? found->timeout_ms : 0;
+}
+
 bool Service::is_serving() const {
   return impl_->sessions.is_serving();
 }

@@ -86,6 +86,8 @@ class Service {
   bool throttled(ConnectionId connection) const;
   // A rate limit or backpressure delays requests of this connection.
   bool is_rate_limited(ConnectionId connection) const;
+  // How long the host may report the client as heard while it cannot read its large request. 0: no limit.
+  int64_t max_upload_wait_ms(ConnectionId connection) const;
   // The server has a leader, or serves readers without one.
   bool is_serving() const;
   // An election may end in a moment, so a connect request should wait rather than be refused.

@@ -157,6 +157,22 @@ class SmallServer(PortCase):
             self.assertTrue(all(all(responses) for responses in pool.map(GrpcClient.finish, clients)))
         self.assertLess(self.peak_percent(), 75)
 
+    def test_a_smaller_write_passes_senders_that_hold_the_free_memory(self):
+        self.start()
+        request = unused_put(800_000)
+        slow = [GrpcClient(self.connect()) for _ in range(10)]
+        for client in slow * 10:
+            client.start("KV/Txn", request[:1000])
+        self.server.wait_logged("delayed a large request")
+        nearby = GrpcClient(self.connect())
+        nearby.start("KV/Txn", unused_put(100_000))
+        self.assertTrue(all(nearby.finish()))
+        for client in slow:
+            client.unsent = dict.fromkeys(client.bodies, memoryview(request)[1000:])
+        with ThreadPoolExecutor(len(slow)) as pool:
+            self.assertTrue(all(pool.map(lambda client: client.send() or all(client.finish()), slow)))
+        self.assertLess(self.peak_percent(), 75)
+
     def test_a_burst_of_large_json_writes_succeeds(self):
         self.start()
         body = json.dumps({"failure": [{"request_put": {"key": "aw==", "value": "A" * 1_600_000}}]}).encode()

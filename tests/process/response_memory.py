@@ -143,6 +143,20 @@ class ResponseMemory(cases.ServerCase):
         self.wait_for("a full socket", lambda: self.metric("paddock_unsent_response_bytes") > 0, 60)
         self.assertGreater(len(reader.reply()[3].data), 12_000_000)
 
+    def test_the_kernel_holds_little_for_a_slow_reader(self):
+        """A control group is charged for socket buffers too."""
+        self.start({})
+        self.write("create", create_body("/value", bytes(800_000)))
+        reader = self.connect()
+        reader.pipeline([("getData", path_body("/value"))] * 4)
+        self.wait_for_backlog([reader])
+        for _ in range(10):  # each takes a round of the loop, in which the server can write again
+            self.writer.call("exists", path_body("/"))
+        peer = f":{reader.wire.socket.getsockname()[1]:04X}"
+        rows = [line.split() for table in Path("/proc/net").glob("tcp*") for line in table.read_text().splitlines()[1:]]
+        queued, = (int(row[4].split(":")[0], 16) for row in rows if row[1].endswith(f":{self.server.port:04X}") and row[2].endswith(peer))
+        self.assertLess(queued, 512 << 10)
+
     def test_many_stalled_readers_of_small_values_stay_bounded_and_delay_nobody(self):
         self.start(LIMIT)
         value = os.urandom(15_000)

@@ -177,7 +177,7 @@ void Exchange::claim_memory(size_t bytes) {
   claim_ = std::make_unique<RequestQueue::Claim>();
   claim_->call = {connection_.id, stream_};
   CallState& thread = connection_.calls;
-  awaits_memory_ = !thread.large_requests.request(*claim_, bytes, thread.memory->budget_bytes);
+  awaits_memory_ = !thread.large_requests.request(*claim_, bytes, *thread.memory);
 }
 
 void Exchange::release_claim() {
@@ -193,16 +193,13 @@ bool Exchange::hold_incomplete(size_t bytes) {
   if (bytes == incomplete_bytes_) return true;
   CallState& thread = connection_.calls;
   const bool grows = bytes > incomplete_bytes_;
-  // Only a fast sender keeps its turn, because others wait for it.
-  constexpr size_t kProgressBytes = 128 << 10;
-  if (claim_ && bytes / kProgressBytes != incomplete_bytes_ / kProgressBytes) claim_->deadline.reset();
   thread.memory->note_resize(large_share(incomplete_bytes_), large_share(bytes));
   thread.incomplete_bytes = thread.incomplete_bytes - incomplete_bytes_ + bytes;
   connection_.request_bytes = connection_.request_bytes - incomplete_bytes_ + bytes;
   request_bytes_ = request_bytes_ - incomplete_bytes_ + bytes;
   incomplete_bytes_ = bytes;
-  const bool has_turn = claim_ && claim_->stage == net::FrameBudget::Stage::arriving;
-  if (grows && bytes > kSmallRequest && !has_turn && thread.memory->refuses(thread.incomplete_bytes)) {
+  const bool is_granted = claim_ && !claim_->is_waiting();
+  if (grows && bytes > kSmallRequest && !is_granted && thread.memory->refuses(thread.incomplete_bytes)) {
     thread.refused.push_back(connection_.caller->address);
     end(etcd::Error::too_many_requests);
   }

@@ -1,5 +1,7 @@
 #include "server/net/clients/backlog_watch.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace paddock::net {
@@ -10,47 +12,78 @@ constexpr auto kBacklogPollInterval = std::chrono::milliseconds(100);
 constexpr size_t kReadAheadPerConnection = 8 << 20;
 // Making room moves the whole buffer, which does not pay for less.
 constexpr size_t kMinReadAhead = 1 << 20;
+// Reading ahead is charged to nobody, and an address that waits for turns is often one that floods.
+constexpr size_t kReadAheadForTurn = 64 << 10;
+constexpr auto kLongUploadWait = std::chrono::seconds(1);
 
 size_t room_below(size_t limit, size_t used) {
   return limit - std::min(limit, used);
 }
 
+size_t read_ahead_bytes_of(const Connection& connection) {
+  return connection.awaits_frame_budget() ? 0 : connection.input_bytes();
+}
+
 }  // namespace
 
-bool BacklogWatch::is_kept_waiting(const Connection& connection) const {
+bool BacklogWatch::is_kept_waiting(const Connection& connection, Clock::time_point now) const {
+  // Most waits for a turn end within microseconds.
+  if (now - connection.parked_at() >= kBacklogPollInterval && connection.awaits_round())
+    return connection.has_session();
   return connection.awaits_frame_budget() || connection.deferred_bytes() > 0 ||
          connection.awaits_output_budget() || handler_.is_rate_limited(connection.id());
 }
 
 bool BacklogWatch::is_due(const Connections& parked) const {
   if (parked.empty() && watched_.empty()) return false;
-  if (std::chrono::steady_clock::now() < next_poll_) return false;
-  return !watched_.empty() ||
-         std::ranges::any_of(parked, [this](const auto& connection) { return is_kept_waiting(*connection); });
+  const auto now = Clock::now();
+  if (now < next_poll_) return false;
+  return !watched_.empty() || std::ranges::any_of(parked, [&](const auto& connection) {
+    return is_kept_waiting(*connection, now);
+  });
 }
 
 void BacklogWatch::poll(const Connections& parked) {
   if (!is_due(parked)) return;
-  next_poll_ = std::chrono::steady_clock::now() + kBacklogPollInterval;
+  const auto now = Clock::now();
+  next_poll_ = now + kBacklogPollInterval;
   for (const auto& connection : parked) {
-    if (is_kept_waiting(*connection)) watched_.try_emplace(connection->id(), connection);
+    if (is_kept_waiting(*connection, now)) watched_.try_emplace(connection->id(), connection);
   }
   size_t total = 0;
-  for (const auto& [id, connection] : watched_) total += connection->input_bytes();
+  for (const auto& [id, connection] : watched_) total += read_ahead_bytes_of(*connection);
   for (auto entry = watched_.begin(); entry != watched_.end();) {
     Connection& connection = *entry->second;
-    const bool remains = connection.is_parked() && is_kept_waiting(connection);
-    const size_t before = connection.input_bytes();
+    if (connection.awaits_frame_budget()) limit_upload_wait(connection, now);
+    const bool remains = connection.is_parked() && is_kept_waiting(connection, now);
+    const size_t before = read_ahead_bytes_of(connection);
     const size_t room = std::min(room_below(kReadAheadPerConnection, before), room_below(max_bytes_, total));
     const bool may_read = room >= kMinReadAhead && !connection.awaits_frame_budget();
-    const bool is_blocked = remains && !connection.read_ahead(may_read ? room : 0);
-    total += connection.input_bytes() - before;
+    size_t max_bytes = may_read ? room : 0;
+    if (connection.awaits_round() && !handler_.is_rate_limited(connection.id()))
+      max_bytes = std::min(room, room_below(kReadAheadForTurn, before));
+    const bool is_blocked = remains && !connection.read_ahead(max_bytes);
+    total += read_ahead_bytes_of(connection) - before;
     const bool heard = connection.take_heard() || (is_blocked && connection.output_bytes() == 0);
     handler_.on_backlog(connection.id(), heard, remains);
     if (const int32_t pings = remains ? connection.take_backlog_pings() : 0; pings > 0)
       handler_.on_backlog_pings(connection.id(), pings);
     entry = remains ? std::next(entry) : watched_.erase(entry);
   }
+}
+
+void BacklogWatch::limit_upload_wait(Connection& connection, Clock::time_point now) {
+  const auto waited = now - connection.parked_at();
+  const std::chrono::milliseconds limit{handler_.max_upload_wait_ms(connection.id())};
+  const bool is_over = limit.count() > 0 && waited >= limit;
+  if (is_over ? closing_pace_.allows() : waited >= kLongUploadWait && waiting_pace_.allows()) {
+    handler_.on_client_remark(fmt::format(
+        "a large request of {} {}, because other requests that are arriving take the free memory; send fewer "
+        "at once, or give the server more memory",
+        connection.address(),
+        is_over ? "has waited for its session timeout, and its connection is closed" : "waits"));
+  }
+  if (is_over) connection.leave();
 }
 
 }  // namespace paddock::net

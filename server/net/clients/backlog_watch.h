@@ -1,13 +1,15 @@
 // BacklogWatch finds out whether a rate-limited client is still alive. The client's pings wait in the socket
 // after its requests, so the watch reads the socket ahead and reports new bytes and pings to the handler. It
-// does the same for a client that is not read because of the OutputBudget.
+// does the same for a client that is not read because of the OutputBudget, or whose address has had no turn
+// for a while (work_shares.h).
 //
 // Owner: ClientServer. Loop thread.
 //
 // Invariants
 // 1. Read-ahead holds about 8 MiB for one connection and `max_bytes` for all, at most.
-// 2. A client that has sent more than that counts as heard for as long as it takes its responses. So does
-//    one that waits for the FrameBudget.
+// 2. A client that has sent more than that counts as heard for as long as it takes its responses.
+// 3. So does one that waits for the FrameBudget, which is not read ahead. It may be dead, so it is closed
+//    after ClientHandler::max_upload_wait_ms(). A live client then connects again and keeps its session.
 #pragma once
 
 #include <chrono>
@@ -16,6 +18,7 @@
 #include <vector>
 
 #include "server/net/clients/connection.h"
+#include "server/net/remark_pace.h"
 
 namespace paddock::net {
 
@@ -32,12 +35,17 @@ class BacklogWatch {
   void clear() { watched_.clear(); }
 
  private:
-  bool is_kept_waiting(const Connection& connection) const;
+  using Clock = std::chrono::steady_clock;
+
+  bool is_kept_waiting(const Connection& connection, Clock::time_point now) const;
+  void limit_upload_wait(Connection& connection, Clock::time_point now);
 
   ClientHandler& handler_;
   const size_t max_bytes_;
   std::map<ConnectionId, std::shared_ptr<Connection>> watched_;
-  std::chrono::steady_clock::time_point next_poll_;
+  Clock::time_point next_poll_;
+  RemarkPace waiting_pace_;
+  RemarkPace closing_pace_;
 };
 
 }  // namespace paddock::net

@@ -1,5 +1,9 @@
 #include "server/net/clients/client_server.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -37,6 +41,9 @@ constexpr int64_t kLateMs = kServicePatienceMs / 10;  // as a DeadlineQueue may 
 // Passing a socket to a handshake thread takes the loop tens of microseconds. Without a limit, a request
 // would wait for all the ClientHellos that the kernel has reported before it.
 constexpr int kHandshakesPerBatch = 8;
+// A control group is charged for socket buffers, and the kernel would take megabytes for each slow reader.
+// Bytes in flight do not count, so this does not limit a long link.
+constexpr int kMaxUnsentInKernel = 128 << 10;
 
 }  // namespace
 
@@ -115,6 +122,7 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   void remark(std::string_view text);
   void end_round();
   void end_batch();
+  void serve_waiting_uploads();
   void resume_parked();
   void continue_streams();
   void let_in();
@@ -159,6 +167,7 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   std::vector<std::shared_ptr<Connection>> awaiting_room_;
   BacklogWatch backlogs_{handler_, options_.read_ahead_bytes};
   FrameBudget large_frames_{options_.large_frame_bytes};
+  FrameBudget::Clock::time_point next_upload_check_;
   OutputBudget output_budget_{handler_, options_.response_bytes};
   SlowReaders slow_readers_{handler_, output_budget_, connections_, parked_};
   std::map<ConnectionId, std::shared_ptr<Connection>> lobby_;  // who awaits a service
@@ -188,6 +197,8 @@ void ClientServer::Impl::admit(tcp::socket socket, Connection::Language language
     return;
   }
   socket.set_option(tcp::no_delay(true), error);
+  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kMaxUnsentInKernel,
+               sizeof kMaxUnsentInKernel);
   if (options_.keep_alive) socket.set_option(asio::socket_base::keep_alive(true), error);
 
   const ConnectionId id{++last_id_};
@@ -387,7 +398,7 @@ void ClientServer::Impl::end_round() {
 void ClientServer::Impl::end_batch() {
   shares_.next_round();
   let_in();
-  if (large_frames_.has_waiting()) large_frames_.tick(FrameBudget::Clock::now());
+  if (large_frames_.waiting_count() > 0) serve_waiting_uploads();
   slow_readers_.poll();
   // Streams go first, or parked connections could use every quantum. A piece is charged only when it is sent.
   continue_streams();
@@ -405,6 +416,25 @@ void ClientServer::Impl::end_batch() {
 void ClientServer::Impl::let_in() {
   if (lobby_.empty() || handler_.awaits_service()) return;
   for (const auto& [id, connection] : std::exchange(lobby_, {})) connection->let_in();
+}
+
+// The expiry of a silent sender's session would not do, because the session may continue on another server.
+void ClientServer::Impl::serve_waiting_uploads() {
+  const auto now = FrameBudget::Clock::now();
+  large_frames_.tick(now);
+  if (now < next_upload_check_) return;
+  const std::chrono::milliseconds timeout{options_.silent_upload_ms};
+  next_upload_check_ = now + timeout / 30;
+  std::vector<std::shared_ptr<Connection>> silent;
+  for (const auto& [id, connection] : connections_) {
+    if (connection->has_stalled_upload(now - timeout)) silent.push_back(connection);
+  }
+  for (const auto& connection : silent) {
+    remark(fmt::format("{} has sent nothing of a large request for {} ms while others wait for its memory, "
+                       "and its connection is closed; check that client and its network",
+                       connection->address(), timeout.count()));
+    connection->leave();
+  }
 }
 
 void ClientServer::Impl::resume_parked() {
@@ -607,6 +637,12 @@ size_t ClientServer::response_room() const {
 void ClientServer::limit_responses(size_t bytes, size_t ceiling) {
   impl_->output_budget_.set_ceiling(ceiling);
   impl_->output_budget_.set_max_bytes(std::min(bytes, impl_->options_.response_bytes));
+}
+
+void ClientServer::limit_uploads(int64_t free_bytes) {
+  FrameBudget& budget = impl_->large_frames_;
+  const auto buffer_bytes = static_cast<int64_t>(budget.granted_bytes());
+  budget.set_limits(impl_->options_.large_frame_bytes, free_bytes + buffer_bytes);
 }
 
 ClientServerCounters ClientServer::counters() const {

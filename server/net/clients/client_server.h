@@ -58,7 +58,8 @@ struct ClientServerOptions {
   int32_t sessionless_timeout_ms = 10000;
   size_t max_output_bytes = 8 << 20;  // a connection that owes more than this to a slow client is not read
   size_t response_bytes = 128 << 20;  // the memory of all unsent responses (output_budget.h)
-  size_t large_frame_bytes = SIZE_MAX;  // of all connections (frame_budget.h)
+  size_t large_frame_bytes = SIZE_MAX;  // of all connections that have a turn (frame_budget.h)
+  int64_t silent_upload_ms = 30'000;    // within a large frame, if others wait for its memory
   size_t read_ahead_bytes = 64 << 20;   // of all connections (backlog_watch.h)
   size_t max_event_bytes = 0;  // one that owes more than this of what nobody asked for is closed; 0: no limit
   int64_t work_quantum_us = 2000;  // of an address, a batch (work_shares.h)
@@ -117,9 +118,13 @@ class ClientHandler {
   virtual void on_parted(ConnectionId, bool /*whatever_comes*/) {}
   // Whether a rate limit delays requests of this connection. It may then stay throttled for minutes.
   virtual bool is_rate_limited(ConnectionId) { return false; }
-  // Called ten times a second for such a connection, whose input is read ahead and delivered later. `heard`:
-  // the client has sent bytes since the last call, or may be blocked from sending. `remains` is false in the
-  // last call; after it, frames are delivered as they arrive.
+  // How long a large frame of this connection may wait for memory before the connection is closed. Nothing
+  // shows meanwhile whether the client is alive. 0: no limit.
+  virtual int64_t max_upload_wait_ms(ConnectionId) { return 0; }
+  // Called ten times a second for a connection that waits (backlog_watch.h), whose input is read ahead and
+  // delivered later. `heard`: the client has sent bytes since the last call, or may be blocked from sending.
+  // `remains` is false in the last call; after it, frames are delivered as they arrive. Also called, without
+  // `remains`, for each part of a large frame.
   virtual void on_backlog(ConnectionId, bool /*heard*/, bool /*remains*/) {}
   // Follows on_backlog() if the undelivered input holds pings that were not reported yet. on_frame() still
   // delivers them in their turn.
@@ -222,6 +227,8 @@ class ClientServer {
   // The bound follows the free memory. It stays at or below ClientServerOptions::response_bytes.
   // Clients that still read are disconnected only if the responses also exceed `ceiling`.
   void limit_responses(size_t bytes, size_t ceiling = 0);
+  // The memory that is free, as measured with the buffers of the large frames that are arriving.
+  void limit_uploads(int64_t free_bytes);
   ClientServerCounters counters() const;
   ThreadUsage thread_usage() const;
   size_t handshakes() const;                             // under way

@@ -19,6 +19,7 @@ using boost::system::error_code;
 
 constexpr size_t kReadBytes = 64 << 10;        // into the buffer of all
 constexpr size_t kReadBehindBegun = 16 << 10;  // into a connection's own
+constexpr size_t kFirstReadAhead = 256;        // most connections that wait hold only a ping
 constexpr size_t kChargedBytes = 64 << 10;
 constexpr size_t kMaxExtraWindow = 1 << 20;  // per call of read_ahead()
 // A connect request has 45 bytes; nobody who has not said hello makes us hold more than this.
@@ -170,7 +171,8 @@ bool Connection::read_ahead(size_t max_bytes) {
     if (!begun_)
       begun_ = std::make_unique<jute::FrameSplitter>(frame_limit_of(owner_.options()).widest());
     error_code error;
-    const size_t count = wire_->read_some(begun_->space(kReadBytes), error);
+    const size_t wanted = std::clamp(begun_->pending().size(), kFirstReadAhead, kReadBytes);
+    const size_t count = wire_->read_some(begun_->space(wanted), error);
     if (count == 0) break;
     begun_->commit(count);
     unscanned_bytes_ += count;
@@ -183,6 +185,14 @@ bool Connection::read_ahead(size_t max_bytes) {
   if (total >= kInputWindow / 2 && total < max_bytes)
     relay_.widen_window(std::min(max_bytes - total, kMaxExtraWindow));
   return true;
+}
+
+// The next read allocates the whole first frame.
+size_t Connection::input_bytes() const {
+  const std::string_view input = begun_ ? begun_->pending() : std::string_view();
+  const int32_t length = input.size() < 4 ? 0 : jute::load_int(input.data());
+  const bool is_valid = length >= 0 && length <= frame_limit_of(owner_.options()).widest();
+  return std::max(input.size(), is_valid ? static_cast<size_t>(length) : 0) + relay_.extra_window();
 }
 
 int32_t Connection::take_backlog_pings() {
@@ -244,7 +254,7 @@ bool Connection::deliver_frames(jute::FrameSplitter& input, Turn& turn) {
     if (admission != Admission::taken) return admission == Admission::undecided;
     if (defers(input.pending())) return park(), true;
     const auto frame = input.next();
-    if (!frame) return claim_frame(input.pending()), true;
+    if (!frame) return await_rest(input.pending()), true;
     if (claim_.stage != FrameBudget::Stage::none) {
       owner_.large_frames().received(claim_);
       has_large_buffer_ = true;
@@ -268,13 +278,21 @@ bool Connection::defers(std::string_view input) {
 }
 
 // `begun`: an incomplete frame. The next read would allocate all of it.
-void Connection::claim_frame(std::string_view begun) {
-  if (begun.size() < 4 || owner_.options().large_frame_bytes == SIZE_MAX) return;
+void Connection::await_rest(std::string_view begun) {
+  if (begun.size() < 4) return;
   const auto length = static_cast<size_t>(jute::load_int(begun.data()));
   if (length <= kReadBytes) return;
+  // On a slow link, the frame can take longer than the session timeout, and no ping can pass it.
+  if (take_heard()) owner_.handler().on_backlog(id_, true, false);
+  if (owner_.options().large_frame_bytes == SIZE_MAX) return;
   if (claim_.stage == FrameBudget::Stage::none) owner_.large_frames().request(claim_, length);
-  if (claim_.is_waiting()) return park();
-  owner_.large_frames().begin_reading(claim_);
+  uploaded_at_ = std::chrono::steady_clock::now();
+  if (claim_.is_waiting()) park();
+}
+
+// Unread input shows that the delay is the server's, for example after a pause.
+bool Connection::has_stalled_upload(std::chrono::steady_clock::time_point time) {
+  return claim_.stage == FrameBudget::Stage::slow && !parked_ && uploaded_at_ <= time && !wire_->has_input();
 }
 
 // The handler may hold a copy of the frame for as long as it throttles.
@@ -360,6 +378,7 @@ void Connection::drop() {
 
 void Connection::park() {
   parked_ = true;
+  parked_at_ = std::chrono::steady_clock::now();
   owner_.park(shared_from_this());
   owner_.schedule_batch();
 }

@@ -157,10 +157,13 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   // Call it when the client has taken no output for a while. If the client sends meanwhile, it may be unable to
   // read until that is done, and only the OutputBudget limits its responses from now on.
   void detect_blocked_sender();
-  // Read and not delivered, or about to be read ahead.
-  size_t input_bytes() const { return (begun_ ? begun_->pending().size() : 0) + relay_.extra_window(); }
+  // The memory of the input that is read and not delivered, or about to be read ahead.
+  size_t input_bytes() const;
   bool is_parked() const { return parked_ && has_session(); }
+  std::chrono::steady_clock::time_point parked_at() const { return parked_at_; }
   bool awaits_frame_budget() const { return claim_.is_waiting(); }
+  // It holds the memory for a large frame, and its client has sent nothing of it after `time`.
+  bool has_stalled_upload(std::chrono::steady_clock::time_point time);
   // Call it regularly while the connection is parked, because its client may send nothing more.
   void release_used_claim();
   ConnectionInfo info() const;
@@ -201,7 +204,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   // Whether the frame that begins there may come in. Undecided: too little of it is there.
   enum class Admission { taken, undecided, refused };
   Admission admission_of(std::string_view begun);
-  void claim_frame(std::string_view begun);
+  void await_rest(std::string_view begun);
   bool defers(std::string_view input);
   void keep_rest(jute::FrameSplitter& input);
   bool must_wait() const;
@@ -239,6 +242,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   RelayWire relay_;
   OutputBudget::Account copies_;
   std::chrono::steady_clock::time_point written_at_;
+  std::chrono::steady_clock::time_point parked_at_;
+  std::chrono::steady_clock::time_point uploaded_at_;  // the last progress of the claimed frame
   size_t event_bytes_ = 0;  // sent since all output was last taken
   const std::string address_;
   const std::string remote_;

@@ -1,18 +1,22 @@
-// FrameBudget bounds the bytes of the large frames that all connections together are receiving. A connection
-// claims the length of such a frame before it allocates the buffer, and is not read until the claim is
-// granted. The rest of the frame waits in the client's socket.
+// FrameBudget bounds the memory of the large requests that are arriving. A request claims its whole size
+// before its buffer is allocated, and is not read until the claim is granted. The rest of it waits with the
+// client, so partly received requests never wait for each other. Pure.
 //
-// Owner: ClientServer, or a thread of the etcd port, whose frames are requests. Threads: the owner's.
+// Owner: ClientServer, or a thread of the etcd port. Threads: the owner's.
 //
 // Invariants
-// 1. Claims are granted in the order of their arrival.
-// 2. A claim is granted only if it fits into the budget, or if no other claim counts.
-// 3. A client that is slow to send its frame delays the others for kPatience at most. Its claim then does not
-//    count until the frame is complete. Otherwise a frozen client would stop all large writes.
+// 1. Claims get their turn in the order of their arrival. A claim gets it if it fits into `turn_bytes` beside
+//    the others that have a turn, and into half of the free memory beside all that are granted. One that is
+//    larger than a limit is granted when nothing else counts against that limit.
+// 2. A request that has not arrived after kPatience loses its turn while others wait. It is still read, and
+//    still counts against the free memory. The owner ends it if its sender is silent for 30 s.
+// 3. The smallest waiting claim may pass the others, on a reserve of up to kReserveBytes. It can take only
+//    half of what is left there, so slow senders leave room for a request that is smaller than theirs.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <optional>
 #include <vector>
@@ -23,82 +27,48 @@ class FrameBudget {
  public:
   using Clock = std::chrono::steady_clock;
   static constexpr std::chrono::milliseconds kPatience{300};
+  static constexpr size_t kReserveBytes = 2 << 20;
 
   // It must be released before it is destroyed or moved.
   struct Claim {
-    enum class Stage { none, waiting, granted, arriving, lapsed, received };
+    enum class Stage : uint8_t { none, waiting, arriving, slow, received };
     Stage stage = Stage::none;
+    bool uses_reserve = false;
     size_t bytes = 0;
-    std::optional<Clock::time_point> deadline;  // set while it arrives and others wait
+    std::optional<Clock::time_point> deadline;  // of its turn; set once others wait
 
     bool is_waiting() const { return stage == Stage::waiting; }
   };
   using Stage = Claim::Stage;
 
-  explicit FrameBudget(size_t bytes) : max_bytes_(bytes) {}
-  void set_max_bytes(size_t bytes) {
-    max_bytes_ = bytes;
-    grant();
-  }
+  explicit FrameBudget(size_t turn_bytes) : turn_bytes_(turn_bytes) {}
+  // `free_bytes` may be negative. `turn_bytes` are granted even if nothing is free.
+  void set_limits(size_t turn_bytes, int64_t free_bytes);
 
   // Requires: `claim` is empty.
-  void request(Claim& claim, size_t bytes) {
-    claim = {Stage::waiting, bytes, std::nullopt};
-    waiting_.push_back(&claim);
-    grant();
-  }
-  // The connection is being read, so any further delay is its client's. Accepts any claim.
-  void begin_reading(Claim& claim) {
-    if (claim.stage != Stage::granted) return;
-    claim.stage = Stage::arriving;
-    arriving_.push_back(&claim);
-  }
-  // The frame is complete, and counts until release(). Requires: `claim` was granted.
-  void received(Claim& claim) {
-    if (claim.stage == Stage::lapsed) counted_bytes_ += claim.bytes;
-    if (claim.stage == Stage::arriving) std::erase(arriving_, &claim);
-    claim.stage = Stage::received;
-  }
+  void request(Claim& claim, size_t bytes);
+  // The request is complete, and counts until release(). Requires: `claim` was granted.
+  void received(Claim& claim);
   // Accepts any claim.
-  void release(Claim& claim) {
-    if (claim.stage == Stage::none) return;
-    if (claim.is_waiting()) {
-      std::erase(waiting_, &claim);
-    } else {
-      received(claim);
-      counted_bytes_ -= claim.bytes;
-    }
-    claim = {};
-    grant();
-  }
+  void release(Claim& claim);
+  // Call it regularly while claims wait.
+  void tick(Clock::time_point now);
 
-  bool has_waiting() const { return !waiting_.empty(); }
-  // Call it regularly while has_waiting().
-  void tick(Clock::time_point now) {
-    std::erase_if(arriving_, [&](Claim* claim) {
-      if (!claim->deadline) claim->deadline = now + kPatience;
-      if (now < *claim->deadline) return false;
-      claim->stage = Stage::lapsed;
-      counted_bytes_ -= claim->bytes;
-      return true;
-    });
-    grant();
-  }
+  size_t waiting_count() const { return waiting_.size(); }
+  // Without the reserve.
+  size_t granted_bytes() const { return granted_bytes_; }
 
  private:
-  void grant() {
-    for (; !waiting_.empty(); waiting_.pop_front()) {
-      Claim& next = *waiting_.front();
-      if (counted_bytes_ > 0 && counted_bytes_ + next.bytes > max_bytes_) return;
-      counted_bytes_ += next.bytes;
-      next.stage = Stage::granted;
-    }
-  }
+  bool has_turn_for(size_t bytes) const;
+  void grant();
 
-  size_t max_bytes_;
-  size_t counted_bytes_ = 0;
+  size_t turn_bytes_;
+  size_t max_granted_bytes_ = SIZE_MAX;
+  size_t granted_bytes_ = 0;
+  size_t slow_bytes_ = 0;  // of granted_bytes_
+  size_t reserve_bytes_ = 0;
   std::deque<Claim*> waiting_;
-  std::vector<Claim*> arriving_;
+  std::vector<Claim*> arriving_;  // that are not slow yet
 };
 
 }  // namespace paddock::net

@@ -47,7 +47,8 @@ void SlowReaders::poll() {
 
 void SlowReaders::retry_outputs(Clock::time_point now) {
   if (now < next_retry_) return;
-  if (now >= next_retry_ + kStall) retrying_since_ = now;
+  // After a gap, such as a pause of the process, the clients must have a chance to take output again.
+  if (now >= next_retry_ + kOutputRetryInterval) retrying_since_ = now;
   next_retry_ = now + kOutputRetryInterval;
   for (const auto& [id, connection] : all_) connection->retry_output();
 }

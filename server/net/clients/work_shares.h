@@ -5,6 +5,9 @@
 // so an address may come to owe more, and then sits out rounds. A round in which nobody else has anything to
 // do is over in microseconds: who is alone is not held up.
 //
+// The clock also runs while the process is stopped or preempted. A long step is therefore checked against the
+// thread's CPU time. That can include the pause of a virtual machine, so no address owes more than kMaxDebt.
+//
 // Owner: ClientServer. Loop thread.
 #pragma once
 
@@ -21,6 +24,8 @@ struct WorkShare {
 
 class WorkShares {
  public:
+  static constexpr std::chrono::milliseconds kMaxDebt{100};
+
   explicit WorkShares(std::chrono::nanoseconds quantum) : quantum_(quantum) {}
 
   // Has something left of this round's quantum.
@@ -46,7 +51,7 @@ class Turn {
   // The quantum is used up. Asked behind each request, so it looks at a clock that costs nothing and moves by
   // a few milliseconds.
   bool is_over();
-  // Charges now instead of at the end, and tells how long it has been.
+  // Charges now instead of at the end, and tells how long it has worked.
   std::chrono::nanoseconds end();
 
  private:

@@ -94,6 +94,9 @@ class Port final : private net::ClientHandler {
     return loop_.clock.now().monotonic >= loop_.tick_due || service_.throttled(connection);
   }
   bool is_rate_limited(ConnectionId connection) override { return service_.is_rate_limited(connection); }
+  int64_t max_upload_wait_ms(ConnectionId connection) override {
+    return service_.max_upload_wait_ms(connection);
+  }
   void on_backlog(ConnectionId connection, bool heard, bool remains) override {
     service_.client_backlog(connection, heard, remains, loop_.clock.now());
   }

@@ -10,6 +10,18 @@ namespace paddock::zookeeper {
 using client::OpCode;
 using Stage = ClientConnection::Stage;
 
+namespace {
+
+// The client is heard, but the service has nothing to answer: a request is still arriving, or the host holds
+// it. The client's pings cannot pass that request.
+bool has_unread_request(const ClientConnection& connection, Instant now) {
+  const bool is_idle = connection.waiting.empty() && connection.braked == 0 && connection.output_bytes() == 0;
+  return is_idle && connection.stage == Stage::established && connection.heard_at > connection.sent_at &&
+         now < connection.heard_at.plus_ms(connection.timeout_ms / 2);
+}
+
+}  // namespace
+
 bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view frame, Now now) {
   const auto head = RequestHead::of(frame);
   if (!head || head->type != OpCode::ping) return false;
@@ -62,10 +74,12 @@ void KeepAlive::tick(Now now) {
     ClientConnection* const connection = parts_.clients.find_open(id);
     if (connection == nullptr) continue;
     answer_pings(*connection, now.monotonic);
-    if (is_kept_waiting(*connection, now.monotonic) && is_about_to_disconnect(*connection, now.monotonic))
-      respond(*connection, now.monotonic);
+    const bool is_unread = has_unread_request(*connection, now.monotonic);
+    const bool is_kept =
+        is_unread ? parts_.sessions.is_serving() : is_kept_waiting(*connection, now.monotonic);
+    if (is_kept && is_about_to_disconnect(*connection, now.monotonic)) respond(*connection, now.monotonic);
     connection->is_watched = false;
-    if (is_busy(*connection) || connection->pings_owed > 0) watch(*connection);
+    if (is_busy(*connection) || is_unread || connection->pings_owed > 0) watch(*connection);
   }
 }
 

@@ -9,7 +9,8 @@
 //    nothing for a third of the timeout. Otherwise it keeps its place.
 // 2. A client that keeps sending requests sends no pings. It gets an unrequested ping response only in the
 //    last moment before its library would disconnect, at two thirds of the timeout without any output. A
-//    library that rejects such a response (aiozk) has sent a ping long before that.
+//    library that rejects such a response (aiozk) has sent a ping long before that. A client whose pings are
+//    stuck after a large request gets the same response.
 // 3. A session is renewed when bytes of its client arrive, not when a delayed request proceeds.
 #pragma once
 

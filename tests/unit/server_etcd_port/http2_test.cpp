@@ -232,6 +232,25 @@ TEST_CASE("large requests wait for memory, but not for a stalled sender, and sma
   CHECK(pair.count(Kind::open) == 3);
 }
 
+TEST_CASE("stalled senders that hold the free memory delay no smaller request, and then time out") {
+  Http2Pair pair;
+  pair.shared.memory->budget_bytes = 500'000;
+  pair.shared.memory->claimable_bytes = 0;
+  const std::string large = framed(std::string(400'000, 'x'));
+  const int32_t stalled = pair.call(kPut, large.substr(0, 1000), {}, false);
+  const int32_t waiter = pair.call(kPut, large);
+  const int32_t smaller = pair.call(kPut, framed(std::string(100'000, 'x')));
+  CHECK(pair.events.back().call == call_id(smaller));
+  for (const int64_t ms : {0, 10'000})
+    pair.shared.large_requests.tick(pair.thread.now.plus_ms(ms), *pair.shared.memory);
+  pair.exchange();
+  CHECK(pair.count(Kind::open) == 1);
+  pair.pass_time(pair.shared.limits.body_timeout_ms);
+  pair.exchange();
+  CHECK(pair.client.status(stalled) == "4 the request did not arrive completely in time");
+  CHECK(pair.events.back().call == call_id(waiter));
+}
+
 TEST_CASE("the first bytes of waiting requests are refused only when no memory is free") {
   Http2Pair pair;
   pair.shared.memory->budget_bytes = 1;

@@ -1,9 +1,38 @@
 #include "server/net/clients/frame_budget.h"
 
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <random>
+#include <utility>
+
 #include "server_fixture.h"
 
 namespace paddock::net {
 namespace {
+
+struct Uploads {
+  Uploads(size_t turn_bytes, int64_t free_bytes) : budget(turn_bytes) {
+    budget.set_limits(turn_bytes, free_bytes);
+  }
+  FrameBudget::Claim* add(size_t bytes) {
+    budget.request(claims.emplace_back(), bytes);
+    return &claims.back();
+  }
+  void pass(FrameBudget::Clock::duration time) {
+    budget.tick(now);
+    budget.tick(now += time);
+  }
+  size_t granted_bytes() const {
+    size_t bytes = 0;
+    for (const FrameBudget::Claim& claim : claims) bytes += claim.is_waiting() ? 0 : claim.bytes;
+    return bytes;
+  }
+
+  FrameBudget budget;
+  std::deque<FrameBudget::Claim> claims;
+  FrameBudget::Clock::time_point now;
+};
 
 struct BudgetedServer : ServerFixture {
   static ClientServerOptions room_for_one_frame() {
@@ -11,7 +40,20 @@ struct BudgetedServer : ServerFixture {
     options.large_frame_bytes = 100'000;
     return options;
   }
-  BudgetedServer() : ServerFixture(room_for_one_frame()) {}
+  explicit BudgetedServer(const ClientServerOptions& options = room_for_one_frame())
+      : ServerFixture(options) {}
+  // Returns a client that has frozen within a frame that takes all memory, and another client.
+  std::pair<Tcp::socket, Tcp::socket> block_uploads() {
+    server->limit_uploads(0);
+    std::pair clients{connect_with_session(), connect_with_session()};
+    echo = false;
+    frames.clear();
+    // The small frame shows that the server has read the beginning of the large one.
+    write(clients.first, framed("begun") + framed(std::string(70'000, 'x')).substr(0, 100));
+    await([&] { return frames.size() == 1; });
+    return clients;
+  }
+  int64_t max_upload_wait_ms(ConnectionId) override { return max_wait_ms; }
   void on_backlog(ConnectionId connection, bool heard, bool) override {
     if (heard) heard_from.insert(connection);
   }
@@ -28,57 +70,90 @@ struct BudgetedServer : ServerFixture {
 
   std::set<ConnectionId> heard_from;
   bool holds_frame = false;
+  int64_t max_wait_ms = 0;
 };
 
 }  // namespace
 
 TEST_CASE("claims are granted in order, and one that exceeds the budget is granted alone") {
-  FrameBudget budget(100);
-  FrameBudget::Claim first;
-  FrameBudget::Claim huge;
-  FrameBudget::Claim gone;
-  FrameBudget::Claim small;
-  budget.request(first, 60);
-  budget.request(huge, 500);
-  budget.request(gone, 10);
-  budget.request(small, 10);
-  CHECK((!first.is_waiting() && huge.is_waiting() && small.is_waiting()));
-  budget.release(gone);
-  budget.release(first);
-  CHECK((!huge.is_waiting() && small.is_waiting()));
-  budget.release(huge);
-  CHECK_FALSE(small.is_waiting());
+  Uploads uploads(100, 1000);
+  const auto [first, huge, gone, last] =
+      std::array{uploads.add(60), uploads.add(5000), uploads.add(60), uploads.add(60)};
+  CHECK((!first->is_waiting() && huge->is_waiting() && last->is_waiting()));
+  uploads.budget.release(*gone);
+  uploads.budget.release(*first);
+  CHECK((!huge->is_waiting() && last->is_waiting()));
+  uploads.budget.release(*huge);
+  CHECK_FALSE(last->is_waiting());
 }
 
-TEST_CASE("a claim does not count while its client is slow to send the frame") {
-  FrameBudget budget(100);
-  FrameBudget::Claim slow;
-  FrameBudget::Claim second;
-  FrameBudget::Claim third;
-  const FrameBudget::Clock::time_point start;
-  budget.request(slow, 60);
-  budget.request(second, 60);
-  budget.request(third, 60);
-  budget.begin_reading(slow);
-  budget.tick(start);
-  CHECK(second.is_waiting());
-  budget.tick(start + FrameBudget::kPatience);
-  CHECK_FALSE(second.is_waiting());
-  // The server is not reading the second frame, so that delay is not its client's.
-  budget.tick(start + 10 * FrameBudget::kPatience);
-  budget.tick(start + 20 * FrameBudget::kPatience);
-  CHECK(third.is_waiting());
-  if (GENERATE(false, true)) {
-    budget.received(slow);
-    budget.release(second);
-    CHECK(third.is_waiting());
-    budget.release(slow);
-  } else {
-    budget.release(slow);
-    CHECK(third.is_waiting());
-    budget.release(second);
+TEST_CASE("a slow sender loses its turn, and has one again when its frame is complete") {
+  Uploads uploads(100, 1000);
+  const auto [slow, second, third] = std::array{uploads.add(60), uploads.add(60), uploads.add(60)};
+  uploads.pass(FrameBudget::kPatience / 2);
+  CHECK(second->is_waiting());
+  uploads.pass(FrameBudget::kPatience / 2);
+  CHECK((!second->is_waiting() && third->is_waiting()));
+  uploads.budget.received(*slow);
+  uploads.budget.release(*second);
+  uploads.pass(10 * FrameBudget::kPatience);
+  CHECK(third->is_waiting());
+  uploads.budget.release(*slow);
+  CHECK_FALSE(third->is_waiting());
+}
+
+TEST_CASE("slow senders hold half of the free memory at most, however long they take") {
+  Uploads uploads(100, 1000);
+  for (int i = 0; i < 30; ++i) uploads.add(60);
+  for (int i = 0; i < 100; ++i) uploads.pass(FrameBudget::kPatience);
+  CHECK(uploads.granted_bytes() == 480);
+  uploads.budget.set_limits(100, 1200);
+  uploads.pass(FrameBudget::kPatience);
+  CHECK(uploads.granted_bytes() == 600);
+
+  // Without free memory, they still go one by one.
+  uploads.budget.set_limits(100, -1);
+  for (int i = 0; i < 10; ++i) uploads.budget.release(uploads.claims[i]);
+  uploads.pass(FrameBudget::kPatience);
+  CHECK(uploads.granted_bytes() == 60);
+}
+
+TEST_CASE("slow senders cannot use up the reserve, and the claims that it passes keep their order") {
+  constexpr size_t kSlowBytes = 800'000;
+  Uploads uploads(FrameBudget::kReserveBytes, 0);
+  for (int i = 0; i < 10; ++i) uploads.add(kSlowBytes);
+  uploads.pass(FrameBudget::kPatience);
+  CHECK(uploads.granted_bytes() == 3 * kSlowBytes);
+  const FrameBudget::Claim* const medium = uploads.add(700'000);
+  for (int i = 0; i < 20; ++i) {
+    FrameBudget::Claim* const small = uploads.add(100'000);
+    REQUIRE_FALSE(small->is_waiting());
+    uploads.budget.received(*small);
+    uploads.budget.release(*small);
   }
-  CHECK_FALSE(third.is_waiting());
+  uploads.budget.release(uploads.claims[0]);
+  CHECK((!uploads.claims[3].is_waiting() && uploads.claims[4].is_waiting() && medium->is_waiting()));
+  uploads.budget.release(uploads.claims[2]);
+  CHECK((uploads.claims[4].is_waiting() && !medium->is_waiting()));
+}
+
+TEST_CASE("claims of any size stay within the limits, and all are granted in the end") {
+  std::mt19937 random(GENERATE(1, 2, 3));
+  Uploads uploads(100, 600);
+  const auto finish = [&](FrameBudget::Claim& claim) {
+    if (!claim.is_waiting()) uploads.budget.release(claim);
+  };
+  for (int i = 0; i < 300; ++i) {
+    uploads.add(1 + random() % 200);
+    uploads.pass(std::chrono::milliseconds(random() % 400));
+    FrameBudget::Claim& claim = uploads.claims[random() % uploads.claims.size()];
+    if (claim.stage == FrameBudget::Stage::slow && random() % 2 == 0) uploads.budget.received(claim);
+    finish(uploads.claims[random() % uploads.claims.size()]);
+    REQUIRE(uploads.granted_bytes() <= 300 + 100);
+  }
+  std::ranges::for_each(uploads.claims, finish);
+  CHECK(uploads.budget.waiting_count() == 0);
+  CHECK(uploads.budget.granted_bytes() == 0);
 }
 
 TEST_CASE("a large frame waits for the budget while its client counts as heard, and small frames pass") {
@@ -112,19 +187,46 @@ TEST_CASE("a large frame waits for the budget while its client counts as heard, 
 
 TEST_CASE("a client that freezes within a large frame does not stop the large frames of others") {
   BudgetedServer fixture;
-  auto frozen = fixture.connect_with_session();
-  auto other = fixture.connect_with_session();
-  fixture.echo = false;
-  fixture.frames.clear();
+  auto [frozen, other] = fixture.block_uploads();
+  fixture.server->limit_uploads(1'000'000);
   const std::string large(70'000, 'x');
-  // The small frame shows that the server has read the beginning of the large one.
-  fixture.write(frozen, framed("begun") + framed(large).substr(0, 100));
-  fixture.await([&] { return fixture.frames.size() == 1; });
   fixture.write(other, framed(large));
   fixture.await([&] { return fixture.frames.size() == 2; });
   fixture.write(frozen, framed(large).substr(100));
   fixture.await([&] { return fixture.frames.size() == 3; });
   CHECK(fixture.frames == std::vector<std::string>{"begun", large, large});
+}
+
+TEST_CASE("a silent sender is closed if others wait for its memory") {
+  ClientServerOptions options = BudgetedServer::room_for_one_frame();
+  options.silent_upload_ms = 50;
+  BudgetedServer fixture(options);
+  auto [frozen, other] = fixture.block_uploads();
+  fixture.write(other, framed(std::string(70'000, 'x')));
+  fixture.await([&] { return fixture.frames.size() == 2; });
+  CHECK(fixture.ended(frozen));
+  CHECK_THAT(fixture.remarks.back(), Catch::Contains("has sent nothing of a large request"));
+}
+
+TEST_CASE("a frame that waits for longer than the handler allows closes its connection") {
+  BudgetedServer fixture;
+  auto [frozen, waiter] = fixture.block_uploads();
+  fixture.max_wait_ms = 50;
+  fixture.write(waiter, framed(std::string(70'000, 'x')));
+  fixture.await([&] { return fixture.server->size() == 1; });
+  CHECK(fixture.ended(waiter));
+  CHECK_THAT(fixture.remarks.back(), Catch::Contains("has waited for its session timeout"));
+}
+
+TEST_CASE("each part of a large frame counts as a sign of life, also without a memory limit") {
+  BudgetedServer fixture{ClientServerOptions()};
+  auto client = fixture.connect_with_session();
+  const std::string frame = framed(std::string(70'000, 'x'));
+  for (size_t at = 0; at < 300; at += 100) {
+    fixture.write(client, frame.substr(at, 100));
+    fixture.await([&] { return fixture.heard_from.erase(ConnectionId{1}) > 0; });
+  }
+  CHECK(fixture.frames.size() == 1);
 }
 
 }  // namespace paddock::net

@@ -66,6 +66,62 @@ TEST_CASE("a share: what is spent above the quantum is owed in later rounds, wha
   CHECK_FALSE(shares.may_work(share));
 }
 
+TEST_CASE("an address owes no more than the limit, however long its request seems to take") {
+  WorkShares shares(2ms);
+  WorkShare share;
+  for (int i = 0; i < 3; ++i) shares.charge(share, 2s);
+  int rounds = 0;
+  for (; !shares.may_work(share); ++rounds) shares.next_round();
+  CHECK(rounds == 1 + WorkShares::kMaxDebt / 2ms);
+}
+
+TEST_CASE("time in which the thread does not run is not reported as work") {
+  WorkShares shares(2ms);
+  WorkShare share;
+  Turn turn(shares, share);
+  std::this_thread::sleep_for(200ms);
+  CHECK(turn.end() < 100ms);
+}
+
+TEST_CASE("the pings of a connection that waits for its turn are reported, and its frames keep their order") {
+  struct Indebted : ServerFixture {
+    using ServerFixture::ServerFixture;
+    bool on_frame(ConnectionId connection, std::string_view frame) override {
+      if (frame == "heavy") std::this_thread::sleep_for(10ms);
+      has_long_rounds = has_long_rounds || frame == "heavy";
+      return ServerFixture::on_frame(connection, frame);
+    }
+    void on_batch_end() override {
+      ServerFixture::on_batch_end();
+      if (has_long_rounds) std::this_thread::sleep_for(10ms);
+    }
+    void on_backlog(ConnectionId, bool heard, bool) override { ++(heard ? heard_count : silent_count); }
+    void on_backlog_pings(ConnectionId, int32_t count) override { pings += count; }
+    bool has_long_rounds = false;
+    int heard_count = 0;
+    int silent_count = 0;
+    int pings = 0;
+  };
+  ClientServerOptions options;
+  options.work_quantum_us = 10;
+  options.io_threads_min_connections = 0;
+  Indebted fixture(options, GENERATE(0, 1));
+  auto worker = fixture.connect_with_session();
+  auto quiet = fixture.connect_with_session();
+  fixture.write(worker, framed("heavy"));
+  fixture.until([&] { return fixture.has_long_rounds; });
+  const std::string stream = framed("read") + framed(std::string("\xff\xff\xff\xfe\0\0\0\x0b", 8));
+  fixture.write(quiet, stream);
+  fixture.until([&] { return fixture.pings == 1; });
+  // A client that sends nothing more must expire.
+  const int heard_count = fixture.heard_count;
+  fixture.until([&] { return fixture.silent_count >= 2; });
+  CHECK(fixture.heard_count == heard_count);
+  CHECK(fixture.frames.back() == "heavy");
+  fixture.has_long_rounds = false;
+  CHECK(fixture.read(quiet, stream.size()) == stream);
+}
+
 TEST_CASE("an address that asks for much does not keep others waiting, however many connections it has") {
   Busy busy;
   auto victim = busy.connect_from("127.0.0.1");
