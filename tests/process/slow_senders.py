@@ -6,6 +6,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from kazoo.client import KazooClient
+
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.greed import framed
@@ -85,6 +87,20 @@ class SlowSenders(cases.ServerCase):
 
     def test_waiters_are_treated_alike_on_io_threads(self):
         self.check_waiters(THREADS)
+
+    def test_kazoo_stays_connected_while_its_write_waits(self):
+        self.start(LIMIT)
+        senders = self.begin_uploads(120)
+        client, states = KazooClient(f"127.0.0.1:{self.server.port}", timeout=9), []
+        client.start()
+        self.addCleanup(client.stop)
+        client.add_listener(states.append)
+        result = client.set_async("/value", bytes(900_000))
+        self.begin_upload_with_node("/dead")
+        self.wait_for("two short session timeouts", lambda: not self.exists("/dead"))
+        for sender in senders:
+            sender.close()
+        self.assertEqual((result.get(timeout=60).dataLength, states), (900_000, []))
 
     def test_a_session_lasts_while_its_request_arrives_and_ends_if_that_stops(self):
         self.start({})
