@@ -1,7 +1,10 @@
 # shellcheck shell=bash
 # Sourced by docker-entrypoint.sh: the settings that the variables of Bitnami's and Confluent's ZooKeeper images stand for. Compose
 # files often mix the variables of several images, so one kind never switches another off.
-# shellcheck disable=SC2154  # as-zookeeper.sh sets `data` and `port`
+# shellcheck disable=SC2154  # as-zookeeper.sh sets `data`, `log`, `own_config` and `port`
+
+# An empty file in the data directory: the server was new when SERVER_COUNT first applied.
+DEBEZIUM_MARK=.member-by-server-count
 
 has_bitnami_variables() {
   [[ $0 == /entrypoint.sh || $0 == /run.sh || $0 == /opt/bitnami/* ||
@@ -62,15 +65,50 @@ server_lines() {
   done
 }
 
-# The names of Debezium's variables are too common to apply without its volume.
+# Only a member records its id, and only a member of Apache ZooKeeper has an epoch file. The mark covers the time before that record: a
+# first start that is interrupted, and a restore. With standaloneEnabled=false, a single server records its id too.
+has_standalone_data() {
+  [[ ! -e $data/$DEBEZIUM_MARK ]] || return 1
+  if [[ -e $data/paddock/FORMAT ]]; then
+    [[ ! -e $data/paddock/ID || $ZOO_STANDALONE_ENABLED == false ]]
+  else
+    [[ ! -e $data/version-2/currentEpoch ]] &&
+      { compgen -G "$data/version-2/snapshot.[0-9a-f]*" || compgen -G "${log:-$data}/version-2/log.*"; } >/dev/null
+  fi
+}
+
+# The names of Debezium's variables are common, so without its volume they apply only together, and never to a server that has run alone.
+may_join_without_debeziums_volume() {
+  local ignored="warning: SERVER_COUNT is ignored, because the data is not in /zookeeper/data. For an ensemble, set ZOO_SERVERS and ZOO_MY_ID"
+  if [[ $ZOO_CFG_EXTRA =~ (^|[[:space:]])(server\.[0-9]+|dynamicConfigFile)= ]] ||
+    { has_bitnami_variables && compgen -e | grep -qE '^ZOO_CFG_(server_[0-9]+|dynamicConfigFile)$'; }; then
+    warn "warning: SERVER_COUNT is ignored, because a variable ZOO_CFG_* also lists the servers"
+  elif ! is_number "$SERVER_ID"; then
+    warn "$ignored, or add SERVER_ID"
+  elif has_standalone_data; then
+    warn "$ignored, or empty $data, which holds the data of a standalone server"
+  else
+    return 0
+  fi
+  return 1
+}
+
 read_debezium_servers() {
   local n host
   is_number "$SERVER_COUNT" && ((SERVER_COUNT > 1)) || return 0
-  if [[ $data != /zookeeper/* ]]; then
-    warn "warning: SERVER_COUNT is ignored, because the data is not in /zookeeper/data. For an ensemble, set ZOO_SERVERS and ZOO_MY_ID"
-    return
+  if [[ $data == /zookeeper/* ]]; then
+    server_id=${SERVER_ID:-1}
+  elif ! may_join_without_debeziums_volume; then
+    return 0
+  elif [[ -n $own_config ]]; then  # its list applies; it may be the one that the last start has generated
+    server_id=${server_id:-$SERVER_ID}
+  else
+    server_id=$SERVER_ID
+    [[ -e $data/$DEBEZIUM_MARK ]] || : >"$data/$DEBEZIUM_MARK"
+    # A standalone server that has been reset leaves the default id.
+    [[ -e $data/paddock/ID || $(cat "$data/myid" 2>/dev/null) == "$server_id" ]] || rm -f "$data/myid"
   fi
-  servers_variable=SERVER_COUNT server_id=${SERVER_ID:-1}
+  servers_variable=SERVER_COUNT
   for ((n = 1; n <= SERVER_COUNT; n++)); do
     if [[ $n == "$server_id" ]]; then host=0.0.0.0; else host=zookeeper-$n; fi
     servers+=("server.$n=$host:2888:3888")

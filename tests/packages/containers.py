@@ -8,6 +8,7 @@ import functools
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import urllib.request
@@ -33,6 +34,7 @@ BITNAMI, CONFLUENT = {"ALLOW_ANONYMOUS_LOGIN": "yes"}, {"ZOOKEEPER_CLIENT_PORT":
 BITNAMI_ETCD = {"ALLOW_NONE_AUTHENTICATION": "yes"}
 BITNAMI_DATA, CONFLUENT_DATA, CONFLUENT_LOG = "/bitnami/zookeeper/data", "/var/lib/zookeeper/data", "/var/lib/zookeeper/log"
 DEBEZIUM_DATA, DEBEZIUM_LOG = "/zookeeper/data", "/zookeeper/txns"
+DEBEZIUM_MEMBER = {"SERVER_ID": "2", "SERVER_COUNT": "3"}
 WURSTMEISTER = "/opt/zookeeper-3.4.13"
 SMALL_LOG = {"JVMFLAGS": "-Dzookeeper.preAllocSize=1024", "PADDOCK_SETTINGS": "preAllocSize=1024"}
 # The choice looks only at the names of files.
@@ -148,6 +150,62 @@ class ZooKeeper(ContainerCase):
                            ({"/datalog": ()}, {}, "/datalog"),
                            ({"/data/version-2": ()}, {}, "/data/version-2"))
 
+    def test_a_new_log_goes_to_a_tmpfs_only_if_it_is_named_or_the_data_is_on_one(self):
+        self.check_choices(({"/bitnami/zookeeper": (), "/datalog": "tmpfs"}, BITNAMI, BITNAMI_DATA),
+                           ({CONFLUENT_DATA: (), CONFLUENT_LOG: "tmpfs"}, CONFLUENT, CONFLUENT_DATA),
+                           ({CONFLUENT_DATA: (), CONFLUENT_LOG: "tmpfs", "/datalog": ()}, CONFLUENT, CONFLUENT_DATA, "/datalog"),
+                           ({DEBEZIUM_DATA: (), DEBEZIUM_LOG: "tmpfs"}, {}, DEBEZIUM_DATA),
+                           ({"/datalog": "tmpfs"}, {}, "/data"),
+                           ({"/own": (), "/datalog": "tmpfs"}, {"ZOO_DATA_DIR": "/own"}, "/own"),
+                           ({"/data": APACHE_STATE, "/datalog": "tmpfs"}, {}, "/data"),
+                           ({"/data": STATE, "/datalog": "tmpfs"}, {}, "/data"),
+                           ({"/data": "tmpfs", "/datalog": "tmpfs"}, {}, "/data", "/datalog"),
+                           ({"/data": (), "/datalog": "tmpfs"}, {"ZOO_DATA_LOG_DIR": "/datalog"}, "/data", "/datalog"))
+        last = self.keeps_znode(volumes={"/bitnami/zookeeper": "data", "/datalog": "tmpfs"}, **BITNAMI)
+        self.assertNotIn("warning: ", last.log())
+
+    def test_an_existing_log_on_a_tmpfs_is_found_and_reported(self):
+        wal = "/datalog/paddock/wal"
+        output = self.output("sh", "-c", f"mkdir -p {wal} && /docker-entrypoint.sh cat /conf/zoo.cfg", entrypoint=["env"],
+                             volumes=self.holding({BITNAMI_DATA: STATE, "/datalog": "tmpfs"}), **BITNAMI)
+        self.assertIn("dataLogDir=/datalog\n", output)
+        self.assertIn("the transaction log is in /datalog, a tmpfs", output)
+
+    def test_a_log_that_a_tmpfs_has_lost_is_reported_and_the_manuals_steps_restore_the_data(self):
+        options = {"volumes": {"/bitnami/zookeeper": "data", "/datalog": "tmpfs"}, **BITNAMI}
+        first = self.serving(ZOO_CFG_EXTRA="dataLogDir=/datalog", **options)
+        self.assertTrue(first.execute("zkCli.sh", "create", "/kept"))
+        self.assertTrue(first.execute("paddock", "backup", f"{BITNAMI_DATA}/.backup"))
+        os.kill(first.first_process(), signal.SIGTERM)
+        first.wait()
+        self.assertIn("If it was in /datalog, that tmpfs has lost it", self.output(code=3, **options))
+        self.output("paddock", "histories", "aside", BITNAMI_DATA, "lost-log", "--log-dir", BITNAMI_DATA, "--yes", **options)
+        self.assertIn("/kept", self.output("paddock", "snapshot", "-l", f"{BITNAMI_DATA}/paddock-lost-log", **options))
+        self.output("paddock", "restore", "--from", f"{BITNAMI_DATA}/.backup", "--data-dir", BITNAMI_DATA, **options)
+        for _ in range(2):
+            server = self.serving(**options)
+            self.assertTrue(server.execute("zkCli.sh", "stat", "/kept"))
+            self.assertNotIn("tmpfs", server.log())
+            server.kill()
+
+    def test_a_member_whose_log_was_on_a_tmpfs_recovers_and_keeps_its_next_log(self):
+        def member(n, **options):
+            servers = " ".join(f"server.{m}=127.0.0.{m}:2888:3888;127.0.0.{m}:2181" for m in (1, 2, 3))
+            return self.start(volumes={"/data": f"data{n}", "/datalog": "tmpfs"}, ZOO_SERVERS=servers, ZOO_MY_ID=str(n),
+                              ZOO_ADMINSERVER_ENABLED="false", **options)
+
+        def wait_for_service(container):
+            self.wait_for("the member's start", lambda: "event=serving" in container.log(), PATIENCE_S)
+            return container
+        first = [wait_for_service(one) for one in [member(1, ZOO_DATA_LOG_DIR="/datalog"), member(2), member(3)]][0]
+        self.assertTrue(first.execute("zkCli.sh", "create", "/kept"))
+        for has_lost_log in True, False:
+            first.kill()
+            first = wait_for_service(member(1))
+            self.assertEqual("that tmpfs has lost it" in first.log(), has_lost_log)
+            self.assertEqual("event=damaged" in first.log(), has_lost_log)
+            self.assertTrue(first.execute("zkCli.sh", "stat", "/kept"))
+
     def test_debeziums_volumes_are_used_unless_the_old_place_holds_data(self):
         apaches = {DEBEZIUM_DATA: APACHE_STATE, DEBEZIUM_LOG: APACHE_LOG}
         self.check_choices(({DEBEZIUM_DATA: ()}, {}, DEBEZIUM_DATA),
@@ -163,12 +221,53 @@ class ZooKeeper(ContainerCase):
         self.assertEqual(self.owners("bitnami"), {1001})
 
     def test_a_member_of_debeziums_ensemble_does_not_run_standalone(self):
-        member = {"SERVER_ID": "2", "SERVER_COUNT": "3"}
-        checked = self.output("paddockd", "--check", "/conf/zoo.cfg", volumes={DEBEZIUM_DATA: "data"}, **member)
+        checked = self.output("paddockd", "--check", "/conf/zoo.cfg", volumes={DEBEZIUM_DATA: "data"}, **DEBEZIUM_MEMBER)
         self.assertIn("server 2 of 3", checked)
         self.assertEqual(re.findall(r"(?m)^server\.\d=(.*?):", checked), ["zookeeper-1", "0.0.0.0", "zookeeper-3"])
-        self.assertIn("SERVER_COUNT is ignored", self.output("true", **member))
-        self.assertNotIn("SERVER_COUNT", self.output("true", ZOO_SERVERS=THREE, ZOO_MY_ID="2", **member))
+        self.assertNotIn("SERVER_COUNT", self.output("true", ZOO_SERVERS=THREE, ZOO_MY_ID="2", **DEBEZIUM_MEMBER))
+
+    def test_without_debeziums_volume_its_variables_apply_unless_the_server_has_run_alone(self):
+        joins, alone = "server 2 of 3", "SERVER_COUNT is ignored, because the data is not in /zookeeper/data"
+        for files, variables, expected in (
+                ((), {}, joins), (NO_DATA, {}, joins), ((), {"ZOO_MY_ID": "1", "user": 4711, "read_only": True}, joins),
+                ((*APACHE_STATE, "version-2/currentEpoch"), {}, joins), ((*STATE, ".member-by-server-count"), {}, joins),
+                (STATE + LOG, {}, alone), (APACHE_STATE, {}, alone), (APACHE_LOG, {}, alone), ((), {"SERVER_ID": ""}, alone),
+                ((*STATE, "paddock/ID"), {"ZOO_STANDALONE_ENABLED": "false"}, alone),
+                ((), {"ZOO_CFG_EXTRA": "server.1=a:2888:3888 server.2=b:2888:3888"}, "ZOO_CFG_* also lists the servers")):
+            with self.alone(files, variables):
+                report = 'echo "server $(cat /data/myid) of $(cat /conf/zoo.cfg /data/conf/zoo.cfg | grep -s ^server | sort -u | wc -l)"'
+                output = self.output("sh", "-c", report, volumes=self.holding({"/data": files}), **DEBEZIUM_MEMBER | variables)
+                self.assertIn(expected, output)
+                self.assertEqual("SERVER_COUNT is ignored" in output, joins not in output, output)
+
+    def test_debeziums_servers_without_volumes_form_one_ensemble_at_every_start(self):
+        hosts = self.file("hosts", "127.0.0.1 localhost\n" + "".join(f"127.0.0.{n} zookeeper-{n}\n" for n in (1, 2, 3)))
+
+        def start(n, replaces):
+            # These containers share a network, so each binds its own address.
+            own = f"server.{n}=zookeeper-{n}:2888:3888;127.0.0.{n}:2181"
+            script = f"sed -i '/^clientPort=/d; s/^server.{n}=0.0.0.0:.*/{own}/' /conf/zoo.cfg && zkServer.sh start-foreground"
+            return self.start("sh", "-c", script, volumes={"/etc/hosts": hosts}, replaces=replaces, ZOO_ADMINSERVER_ENABLED="false",
+                              SERVER_ID=str(n), SERVER_COUNT="3")
+        servers = [None] * 3
+        for command in "create", "stat":
+            servers = [start(n, old) for n, old in enumerate(servers, 1)]
+            self.wait_for("a quorum", lambda now=servers: all("event=serving" in one.log() for one in now), PATIENCE_S)
+            self.assertTrue(servers[0].execute("zkCli.sh", command, "/kept"))
+            self.assertTrue(servers[2].execute("sh", "-c", "paddock -s 127.0.0.3 sync / && paddock -s 127.0.0.3 stat /kept"))
+            for server in servers:
+                self.assertNotIn("is ignored", server.log())
+                server.kill()
+
+    def test_a_standalone_server_with_debeziums_variables_joins_only_after_it_is_emptied(self):
+        volumes = {"/data": "data"}
+        last = self.keeps_znode(volumes=volumes, then=DEBEZIUM_MEMBER)
+        self.assertIn("or empty /data, which holds the data of a standalone server", last.log())
+        self.assertTrue(last.execute("paddock", "backup", "/data/.backup"))
+        last.kill()
+        shutil.rmtree(self.engine.volume("data") / "paddock")
+        self.output("paddock", "restore", "--from", "/data/.backup", "--data-dir", "/data", volumes=volumes, **DEBEZIUM_MEMBER)
+        self.assertIn("server 2 of 3", self.output("paddockd", "--check", "/conf/zoo.cfg", volumes=volumes, **DEBEZIUM_MEMBER))
 
     def test_data_in_an_anonymous_volume_beside_a_mounted_directory_causes_a_warning(self):
         volumes = {"/srv/state": "state"}

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -142,6 +144,20 @@ class DirectorySearch {
     return is_near || can_keep ? mount.kind : Mount::Kind::layer;
   }
 
+  // Also a bind mount from the host's tmpfs, which outlasts the container but not a reboot.
+  bool is_on_tmpfs(const Path& directory) const {
+    struct statfs status {};
+    const Mount mount = mounts_.holding(directory / store::kStoreName);
+    return ::statfs(mount.point.c_str(), &status) == 0 && status.f_type == TMPFS_MAGIC;
+  }
+
+  // Whether a tmpfs would lose the log and leave the data, which is of no use without it.
+  bool loses_log(const std::string& data, const std::string& log) const {
+    if (log.empty()) return false;
+    if (kind_under(log) == Mount::Kind::memory) return kind_under(data) != Mount::Kind::memory;
+    return is_on_tmpfs(log) && !is_on_tmpfs(data);
+  }
+
   // Null if the user has mounted none of them.
   const DataPlace* best_mounted(DataPlace::Use use) const {
     const DataPlace* best = nullptr;
@@ -231,8 +247,10 @@ class DirectorySearch {
       if (holds_log(server_dir)) return place.data;
       auto log = existing_log(place, holds_log);
       if (!log || !log->empty()) return log;
-      // The log is lost. The store then reports the directory in which it misses it.
-      if (list_store(server_dir).has(store::kFormatFile)) return place.log;
+      // The log is lost. The store then reports the directory in which it misses it. A member writes its next
+      // log there.
+      if (list_store(server_dir).has(store::kFormatFile))
+        return loses_log(place.data, place.log) ? std::string() : place.log;
     }
     if (place.has_data()) {
       auto log = existing_log(place, has_replaced_log);
@@ -242,13 +260,37 @@ class DirectorySearch {
   }
 
   std::string new_log(const DataPlace& place) const {
-    const auto is_mounted = [&](const std::string& log) {
+    const auto is_suitable = [&](const std::string& log) {
       const Mount::Kind kind = kind_under(log);
-      return kind == Mount::Kind::lasting || kind == Mount::Kind::memory;
+      return (kind == Mount::Kind::lasting || kind == Mount::Kind::memory) && !loses_log(place.data, log);
     };
-    if (!place.log.empty() && is_mounted(place.log)) return place.log;
+    if (!place.log.empty() && is_suitable(place.log)) return place.log;
     for (const std::string& log : spare_logs(place)) {
-      if (is_mounted(log) && mounts_.holding(log).point == log && !has_any_log(log)) return log;
+      if (is_suitable(log) && mounts_.holding(log).point == log && !has_any_log(log)) return log;
+    }
+    return "";
+  }
+
+  // Empty unless the log is on a tmpfs without its data, or is missing and may have been on one.
+  std::string tmpfs_warning(const ImageDirectories& found) const {
+    constexpr const char* kAdvice = "See \"A transaction log on a tmpfs\" in docs/kubernetes.md";
+    if (is_etcd_) return "";
+    const bool is_missing =
+        list_store(found.data).has(store::kFormatFile) && !has_any_log(found.data) && !has_any_log(found.log);
+    const auto missing = [&](const std::string& log) {
+      return fmt::format(
+          "the transaction log of {} is missing. If it was in {}, that tmpfs has lost it. A member of an "
+          "ensemble copies the leader's data, and a standalone server needs a backup. {}",
+          found.data, log, kAdvice);
+    };
+    if (loses_log(found.data, found.log)) {
+      if (is_missing) return missing(found.log);
+      return fmt::format(
+          "the transaction log is in {}, a tmpfs, and {} is of no use once that is emptied. {}", found.log,
+          found.data, kAdvice);
+    }
+    for (const DataPlace& place : places_) {
+      if (is_missing && loses_log(found.data, place.log)) return missing(place.log);
     }
     return "";
   }
@@ -270,7 +312,9 @@ class DirectorySearch {
           "named volume and set {}",
           fmt::join(mounted, ", "), mounted.size() == 1 ? "is" : "are", found.data, setting_));
     }
-    if (!found.log.empty() && lasts(found.data) != lasts(found.log)) {
+    if (const std::string warning = tmpfs_warning(found); !warning.empty()) {
+      found.warnings.push_back(warning);
+    } else if (!found.log.empty() && lasts(found.data) != lasts(found.log)) {
       const auto& [kept, lost] =
           lasts(found.data) ? std::pair(found.data, found.log) : std::pair(found.log, found.data);
       found.warnings.push_back(

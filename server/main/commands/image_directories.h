@@ -9,7 +9,8 @@
 // 4. If nothing is mounted, it uses the volume that the image declares.
 //
 // An existing log stays where it is. A new log goes with the data, unless the user has named or mounted a
-// place for it. A directory that this user may not read counts as one with data.
+// place for it. A tmpfs that is only mounted takes it only if the data is on a tmpfs too. A directory that
+// this user may not read counts as one with data.
 //
 // The functions change no file. Call them only if runs_in_image(). They block.
 #pragma once
@@ -25,7 +26,7 @@ namespace paddock {
 struct ImageDirectories {
   std::string data;
   std::string log;  // empty: the log is in `data`
-  // Data that is left unused, and data that the next container will not find.
+  // Data that is left unused, data that the next container will not find, and a log that a tmpfs has lost.
   std::vector<std::string> warnings{};
 };
 
