@@ -1,5 +1,8 @@
 #include "client/agent/local_documents.h"
 
+#include <functional>
+#include <utility>
+
 #include "client/agent/definition_reader.h"
 #include "client/agent/responses.h"
 #include "protocol/base/text.h"
@@ -38,6 +41,13 @@ std::vector<Json> checks_json(const LocalService& service, bool is_published) {
         check_type(check.kind));
   }
   return checks;
+}
+
+// As in Consul, an IP address is also a tagged address, unless the definition uses those tags itself.
+ServiceDefinition with_address_tags(ServiceDefinition service) {
+  for (std::string& tag : catalog::ip_address_tags(service.address))
+    service.tagged_addresses.emplace(std::move(tag), services::TaggedAddress{service.address, service.port});
+  return service;
 }
 
 Json service_json(const ServiceDefinition& service) {
@@ -156,7 +166,7 @@ recipes::ServiceInstance published_instance(const LocalServices& local, const st
                     {"PassingWeight", definition.passing_weight},
                     {"WarningWeight", definition.warning_weight},
                     {"EnableTagOverride", definition.enables_tag_override},
-                    {"TaggedAddresses", tagged_addresses_json(definition)}});
+                    {"TaggedAddresses", tagged_addresses_json(with_address_tags(definition))}});
     if (instance.name != definition.name) details["Service"] = definition.name;
     for (Json& check : checks_json(service, true)) details["Checks"].push_back(std::move(check));
   }
@@ -199,28 +209,35 @@ http::Response describe_agent(const LocalServices& local) {
                        {"ServerMode", false}};
   debug_config.update(config);
   config.update({{"PaddockVersion", node.version}, {"Server", false}});
-  const Json member = {
-      {"Name", node.name},
-      {"Addr", node.address},
-      {"Port", 0},
-      {"Status", 1},
-      {"Tags", catalog::member_tags({node.datacenter, node.name, node.version}, node.id, false)}};
+  const Json member =
+      Json::parse(catalog::render_member({node.datacenter, node.name, node.version}, node.id, node.address));
   return json_response(dump({{"Config", config},
+                             {"Coord", nullptr},
                              {"DebugConfig", debug_config},
                              {"Member", member},
                              {"Meta", local.find(kNodeId)->definition.meta},
                              {"Stats", agent_stats(local)}}));
 }
 
+std::string content_hash(const ServiceDefinition& service) {
+  return fmt::format("{:x}", std::hash<std::string>()(dump(service_json(service))));
+}
+
 http::Response describe_service(const ServiceDefinition& service) {
-  return json_response(dump(service_json(service)));
+  const std::string hash = content_hash(service);
+  Json object = service_json(with_address_tags(service));
+  object["ContentHash"] = hash;
+  http::Response response = json_response(dump(object));
+  response.headers.emplace_back("X-Consul-ContentHash", hash);
+  return response;
 }
 
 http::Response list_services(const LocalServices& local, const catalog::Filter& filter) {
   Json object = Json::object();
   for (const auto& [id, service] : local.services()) {
-    if (id != kNodeId && filter.accepts(service_filter_entry(service.definition)))
-      object[id] = service_json(service.definition);
+    if (id == kNodeId) continue;
+    const ServiceDefinition shown = with_address_tags(service.definition);
+    if (filter.accepts(service_filter_entry(shown))) object[id] = service_json(shown);
   }
   return json_response(dump(object));
 }

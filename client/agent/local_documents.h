@@ -23,6 +23,8 @@ bool lists_service(std::string_view body, const std::string& id);
 std::string published_node_state(const LocalServices& local);
 
 http::Response describe_agent(const LocalServices& local);
+// The ContentHash of describe_service(), which changes with the rest of that response.
+std::string content_hash(const ServiceDefinition& service);
 http::Response describe_service(const ServiceDefinition& service);
 http::Response list_services(const LocalServices& local, const catalog::Filter& filter = {});
 http::Response list_checks(const LocalServices& local, const catalog::Filter& filter = {});

@@ -72,7 +72,8 @@ http::Response keys_body(const ReadKeys& read, const Layout& layout, const Subtr
 
 Json session_json(std::string_view id, const Node& node, const SessionRecord& record) {
   Json service_checks;
-  for (const std::string& check : record.service_checks) service_checks.push_back({{"ID", check}});
+  for (const std::string& check : record.service_checks)
+    service_checks.push_back({{"ID", check}, {"Namespace", ""}});
   return {{"ID", std::string(id)},
           {"Name", record.name},
           {"Node", record.node},
@@ -125,7 +126,8 @@ void mark_stale(http::Response& response, int64_t age_ms) {
   }
 }
 
-http::Response render_txn(const KeyTxnResult& result, int64_t zxid, bool is_read_only) {
+http::Response render_txn(const KeyTxnResult& result, int64_t zxid, bool is_read_only,
+                          std::optional<int64_t> stale_ms) {
   Json errors;
   for (const auto& error : result.errors)
     errors.push_back({{"OpIndex", error.operation}, {"What", error.message}});
@@ -135,10 +137,17 @@ http::Response render_txn(const KeyTxnResult& result, int64_t zxid, bool is_read
     append_entry(entries, one.key, one.stat, one.entry, zxid);
     entries += '}';
   }
-  http::Response response = json_response(fmt::format(
-      R"({{"Results":{},"Errors":{}}})", result.errors.empty() ? '[' + entries + ']' : "null", dump(errors)));
+  // Consul repeats the headers of a read in its body, with the age in nanoseconds.
+  const std::string read_details =
+      is_read_only ? fmt::format(R"(,"Index":0,"LastContact":{},"KnownLeader":{},"ConsistencyLevel":"")",
+                                 stale_ms.value_or(0) * 1'000'000, !stale_ms)
+                   : "";
+  http::Response response = json_response(fmt::format(R"({{"Results":{},"Errors":{}{}}})",
+                                                      result.errors.empty() ? '[' + entries + ']' : "null",
+                                                      dump(errors), read_details));
   if (!result.errors.empty()) response.status = 409;
   if (is_read_only) response.headers = {{"X-Consul-KnownLeader", "true"}, {"X-Consul-LastContact", "0"}};
+  if (stale_ms) mark_stale(response, *stale_ms);
   return response;
 }
 

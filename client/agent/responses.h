@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,8 +23,9 @@ void mark_stale(http::Response& response, int64_t age_ms);
 
 // `subtree`: a snapshot of the request's scope. Keys that an ACL hides are left out.
 http::Response render_keys(const ReadKeys& read, const Layout& layout, const Subtree& subtree);
-// `zxid`: of the multi, if there was one.
-http::Response render_txn(const KeyTxnResult& result, int64_t zxid, bool is_read_only);
+// `zxid`: of the multi, if there was one. `stale_ms`: as for mark_stale(), if the read is stale.
+http::Response render_txn(const KeyTxnResult& result, int64_t zxid, bool is_read_only,
+                          std::optional<int64_t> stale_ms = std::nullopt);
 
 // Unlike Subtree::index(), renewals and holds do not raise it.
 int64_t index_of_sessions(const Subtree& sessions);

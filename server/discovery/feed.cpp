@@ -202,8 +202,11 @@ void Feed::note_ensemble() {
     return id == server.self || id == server.leader || !membership.is_voter(id);
   });
   EnsembleInfo info;
+  info.self = options_.standalone;
   for (const auto& [id, member] : membership.members) {
-    if (member.observer || member.quorum.empty()) continue;
+    if (member.quorum.empty()) continue;
+    if (id == server.self) info.self = {member.quorum.front().host, member.quorum.front().port};
+    if (member.observer) continue;
     info.voters.push_back(
         {member.quorum.front().host, member.quorum.front().port, dead_voters_.contains(id)});
     if (server.has_leader && id == server.leader) info.leader = info.voters.back();

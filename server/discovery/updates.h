@@ -39,6 +39,7 @@ struct ServerAddress {
 struct EnsembleInfo {
   std::optional<ServerAddress> leader;  // nothing while this server follows no leader
   std::vector<ServerAddress> voters;
+  ServerAddress self = {};  // need not be a voter
   friend bool operator==(const EnsembleInfo&, const EnsembleInfo&) = default;
 };
 

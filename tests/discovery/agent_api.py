@@ -303,6 +303,27 @@ class Services(AgentCase):
         self.assertEqual((found["Meta"], found["Weights"]), ({"zone": "b"}, {"Passing": 3, "Warning": 1}))
         self.assertEqual(sorted(agent.ok("GET", "agent/checks")), ["extra", "service:web"])
 
+    def test_a_query_with_the_hash_of_a_service_waits_for_its_change(self):
+        self.start()
+        agent = self.agent()
+        agent.register("web", Port=80)
+
+        def watch(wait):
+            content = agent.ok("GET", "agent/service/web")["ContentHash"]
+            query = PendingQuery(agent.port, f"/v1/agent/service/web?hash={content}&wait={wait}")
+            self.addCleanup(query.close)
+            return query
+        self.assertEqual(watch("10ms").result()[2]["Port"], 80)
+        self.assertEqual(agent.ok("GET", "agent/service/web?hash=other")["Port"], 80)
+        query = watch("5m")
+        agent.register("db")
+        agent.register("web", Port=80)
+        agent.register("web", Port=81)
+        self.assertEqual(query.result()[2]["Port"], 81)
+        query = watch("5m")
+        agent.ok("PUT", "agent/service/deregister/web")
+        self.assertEqual(query.result()[0], 404)
+
     def test_a_hundred_checked_services_need_less_than_50_mib(self):
         self.start()
         agent, backend = self.agent(), self.backend("web")

@@ -6,6 +6,7 @@ Two known differences are not compared: Consul returns a service's empty address
 An invalid filter gets status 500 from Consul, and 400 from Paddock.
 """
 import contextlib
+import fnmatch
 import http.server
 import json
 import random
@@ -16,7 +17,7 @@ from urllib.parse import parse_qs, quote, urlsplit
 
 from agent_case import PATIENCE_S, AgentCase, Api, consul_program, operation
 from discovery_case import Backend, cases, parse
-from harness.discovery import resolve
+from harness.discovery import instance, resolve
 from harness.servers import free_port
 
 UNKNOWN = "11111111-1111-1111-1111-111111111111"
@@ -46,11 +47,13 @@ COMPARISONS = ("{0} == {1}", "{0} != {1}", "{1} in {0}", "{1} not in {0}", "{0} 
                "{0} not matches {1}", "{0} is empty", "{0} is not empty")
 # Selectors, also invalid ones, each with a value to compare it with.
 NODE_SELECTORS = {"ID": "`-`", "Node": "a", "Address": "`127.0.0.1`", "Datacenter": "dc1", "TaggedAddresses": "lan", "TaggedAddresses.wan": "127",
+                  "TaggedAddresses.lan_ipv4": "127",
                   "Meta": "rack", "Meta.rack": "r1", "Meta.none": '""', "Meta.rack.x": "a", "CreateIndex": "1", "node": "a"}
 SERVICE_SELECTORS = {
     "ID": "api1", "Service": "api", "Address": "`10.0.0.1`", "Port": "81", "Tags": "prod", "Tags.prod": "a", "Meta": "env", "Meta.env": "qa",
     'Meta["a-b"]': "1.5", "Kind": '""', "EnableTagOverride": "true", "Weights": "1", "Weights.Passing": "3", "Weights.Warning": "2",
-    "TaggedAddresses.wan": "a", "TaggedAddresses.wan.Address": "192", "TaggedAddresses.wan.Port": "443"}
+    "TaggedAddresses.wan": "a", "TaggedAddresses.wan.Address": "192", "TaggedAddresses.wan.Port": "443",
+    "TaggedAddresses.lan_ipv4.Port": "81"}
 MESH_SELECTORS = {"Connect.Native": "false", "Proxy.DestinationServiceName": '""', "Proxy.LocalServicePort": "0", "Proxy.Upstreams": "a",
                   "Proxy.Upstreams.Datacenter": "a", "Proxy.MeshGateway.Mode": "a", "Proxy.Expose.Paths.Path": "a", "Proxy.Config": "a"}
 CHECK_SELECTORS = {"Node": "a", "CheckID": "serfHealth", "Name": "Disk", "Status": "warning", "Notes": "note", "Output": "alive", "Type": "ttl",
@@ -61,6 +64,26 @@ FILTER_SYNTAX = ("ID==api1", " (\n( ID\t== api1 ) ) ", "not not ID == api1", r'I
                  "ID == 'api1'", 'ID == "api1', r'ID == "a\"b"', r'ID matches "\d"', "ID matches `(`", "ID matches `(?=a)`", "(ID == a",
                  "ID == a)", "ID == a AND ID == b", "ID == a or", '"api1" == ID', 'a in "Tags"', "Port == 081", "Port == 81.0", "Port == 81x",
                  "Meta.a-b == 1", "Meta.1 == 1", "Meta[env] == qa", "Tags is", 'EnableTagOverride == ""', "Address == 10.0.0.1")
+
+# What Consul's responses have and Paddock's may lack, as patterns for the paths of fields().
+ABSENT_FIELDS = (
+    "/DebugConfig/*",  # Consul does not keep its format stable
+    "/Coord*", "/Stats/serf_?an*", "*/Tags/wan_join_port",  # there is no gossip
+    "/Stats/raft*", "*/Tags/raft_vsn", "/Stats/runtime*",  # and neither Raft nor Go
+    "*Meta/consul-network-segment",  # a label for Consul Enterprise
+    "x-consul-effective-consistency")
+# The reference is a server. Consul's other agents lack these too, and Paddock's agent/members lists only agents.
+SERVER_FIELDS = "*/Tags/port", "/Stats/consul/bootstrap", "/Stats/consul/known_datacenters", "/Stats/consul/leader*"
+
+
+def fields(value, path=""):
+    """The path and the type of each member of a JSON value. The elements of a list share a path, and the service `consul` is left out."""
+    found = {(path, type(value))}
+    members = value.items() if isinstance(value, dict) else [("[]", one) for one in value] if isinstance(value, list) else ()
+    for name, member in members:
+        if not (isinstance(member, dict) and member.get("ID") == "consul"):
+            found |= fields(member, f"{path}/{name}")
+    return found
 
 
 class Redirector(Backend):
@@ -356,6 +379,54 @@ class Differential(AgentCase):
                 self.same_selection("catalog/node/a", expression)
         for path in "kv/none", "session/list", "catalog/datacenters":
             self.same("GET", f"{path}?filter=x")
+
+    def same_fields(self, expected, actual, absent=()):
+        """Paddock may have more fields, and an empty list or map where Consul has null."""
+        def all_fields(response):
+            self.assertIn(response.status, (200, 409), response.text)
+            return fields(response.json()) | {(name.lower(), str) for name in response.headers if name.lower().startswith("x-consul-")}
+        ours = all_fields(actual)
+        differences = sorted(path for path, _ in all_fields(expected) - ours - {(path, type(None)) for path, _ in ours})
+        self.assertEqual([path for path in differences if not any(fnmatch.fnmatch(path, one) for one in (*ABSENT_FIELDS, *absent))], [])
+
+    def test_every_response_has_the_fields_of_consuls(self):
+        (self.files / "host.hcl").write_text(HOST_FILE.replace('rack = "r1"', ""))  # only agents have metadata
+        self.same("PUT", "agent/reload")
+        for name, address in ("four", "192.0.2.4"), ("six", "2001:db8::6"), ("named", "web.test"):
+            self.same("PUT", "agent/service/register", {"Name": name, "Address": address, "Port": 80, "Tags": ["x"], "Check": {"TTL": "1h"}})
+        self.same_registrations()
+        consul, agent, server = *(side.api for side in self.sides), Api(self.server.http_port)
+        for api in consul, agent, server:
+            self.wait_equal(lambda api=api: len(api.ok("GET", "health/state/critical")), 4)  # with "disk"
+        sessions = {api: api.session(TTL="1h", ServiceChecks=[{"ID": "service:web"}]) for api in (consul, agent)}
+
+        def compare(api, method, path, body=None):
+            with self.subTest(path, port="server" if api is server else "agent"):
+                responses = [one.call(method, path.format(sessions.get(one)), body) for one in (consul, api)]
+                self.same_fields(*responses, absent=SERVER_FIELDS if api is agent or path == "agent/members" else ())
+        names = "web", "db", "four", "six", "named"
+        shared = ["agent/self", "agent/members", "status/leader", "status/peers", "catalog/datacenters", "catalog/services", "catalog/nodes",
+                  "catalog/node/a", "catalog/node-services/a", "catalog/node-services/none", "health/node/a", "health/state/any",
+                  *(f"{path}/{name}" for path in ("catalog/service", "health/service", "health/checks") for name in names)]
+        routes = re.findall(r"GET /v1/([a-z/-]+)", server.call("GET", "other").text)
+        self.assertEqual([route for route in routes if not any(path.startswith(route) for path in shared)], ["agent/checks", "agent/services"])
+        for path in *shared, "agent/members?wan=1":
+            compare(server, "GET", path)
+        for path in "session/create", "session/renew/{}", "kv/a?acquire={}":
+            compare(agent, "PUT", path)
+        for verb in "set", "get", "check-not-exists":
+            compare(agent, "PUT", "txn", [operation(verb, "b", "x")])
+        for path in (*shared, "agent/services", "agent/checks", *(f"agent/service/{name}" for name in names), "kv/a", "kv/?recurse", "kv/?keys",
+                     "session/info/{}", "session/node/a", "session/list"):
+            compare(agent, "GET", path)
+
+        # An instance that no agent has registered lacks only the addresses that an agent adds to its services.
+        self.client().create("/services/plain/1", instance("plain", "1", "192.0.2.9", payload={"tags": ["x"]}), makepath=True)
+        for api in agent, server:
+            self.wait_equal(lambda api=api: len(api.ok("GET", "health/service/plain")), 1)
+            for path in "catalog/service", "health/service", "health/checks":
+                with self.subTest(f"{path}/plain"):
+                    self.same_fields(consul.call("GET", f"{path}/four"), api.call("GET", f"{path}/plain"), ["*Service*TaggedAddresses*"])
 
     def test_deregistration_from_the_catalog(self):
         for body in {"Node": "none"}, {"node": "a", "serviceid": "none", "Datacenter": "dc1", "Address": "", "CheckID": ""}, {}, {"ServiceID": "a"}:

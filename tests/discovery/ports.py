@@ -223,6 +223,10 @@ class ThreeServers(Case):
         index, entries = self.get("health/service/web", survivors[0])
         self.assertEqual([self.get("health/service/web?consistent", member) for member in ensemble], [(index, entries)] * 3)
         self.assertEqual(len(self.get("status/peers", survivors[0])[1]), 3)
+        for member in ensemble:
+            own = self.get("agent/self", member)[1]
+            is_named = f"{own['Member']['Addr']}:{own['Member']['Tags']['port']}" == self.get("status/leader", member)[1]
+            self.assertEqual([is_named, own["Stats"]["consul"]["leader"] == "true"], [member.number == leader] * 2)
 
         queries = [self.block("health/service/web?stale", index, member) for member in survivors]
         ensemble.kill(leader)

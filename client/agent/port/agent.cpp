@@ -11,6 +11,7 @@
 #include "client/agent/local_documents.h"
 #include "client/agent/port/catalog_service.h"
 #include "client/agent/port/failed_nodes.h"
+#include "client/agent/port/service_watches.h"
 #include "client/agent/port/store_service.h"
 #include "client/agent/responses.h"
 #include "client/four_letter/four_letter_client.h"
@@ -63,6 +64,7 @@ class Agent {
                      return presence_->connection_state() == ConnectionState::connected ||
                             zk_->connection_state() == ConnectionState::connected;
                    }),
+        service_watches_(registrar_.services()),
         failed_nodes_(connection_, options.registrar.base),
         catalog_(connection_, options.registrar.base, options.node, options.servers.hosts),
         store_(connection_, options.layout, options.node,
@@ -127,7 +129,12 @@ class Agent {
     };
     if (auto* response = std::get_if<http::Response>(&request)) return respond(std::move(*response));
     if (auto* command = std::get_if<Command>(&request)) return write(std::move(*command), respond);
-    if (const auto* local = std::get_if<LocalRequest>(&request)) return registrar_.handle(*local, respond);
+    if (const auto* local = std::get_if<LocalRequest>(&request)) {
+      if (local->action != LocalRequest::Action::show_service) return registrar_.handle(*local, respond);
+      if (auto withdraw = service_watches_.query(local->id, http_request.target, respond))
+        http_request.hold(std::move(withdraw));
+      return;
+    }
     if (const auto* keys = std::get_if<ReadKeys>(&request)) return hold(store_.query(*keys, respond));
     if (const auto* sessions = std::get_if<ReadSessions>(&request))
       return hold(store_.query(*sessions, respond));
@@ -243,6 +250,7 @@ class Agent {
     if (connection_.is_cut_off() && !std::exchange(has_reported_outage_, true))
       client::shell::print_notice("no server answers; trying again; last: " + zk_->last_error());
     report_missing_connection();
+    service_watches_.tick();
     failed_nodes_.tick();
     catalog_.tick();
     store_.tick(false);
@@ -289,6 +297,7 @@ class Agent {
   const client::ClientPtr presence_;
   Connection presence_connection_;
   Registrar registrar_;
+  ServiceWatches service_watches_;
   FailedNodes failed_nodes_;
   CatalogService catalog_;
   StoreService store_;

@@ -52,9 +52,8 @@ void TxnReader::answer(Pending pending, const std::vector<Subtree>& subtrees) {
   KeyTxnResult result;
   if (plan(pending.txn, layout_, {}, txn, &result) == Verdict::denied)
     return pending.respond(denied_response());
-  http::Response response = render_txn(result, 0, true);
-  if (pending.source.is_stale) mark_stale(response, connection_.outage_ms());
-  pending.respond(std::move(response));
+  const auto stale_ms = pending.source.is_stale ? std::optional(connection_.outage_ms()) : std::nullopt;
+  pending.respond(render_txn(result, 0, true, stale_ms));
 }
 
 }  // namespace paddock::agent

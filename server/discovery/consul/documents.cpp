@@ -1,5 +1,6 @@
 #include "server/discovery/consul/documents.h"
 
+#include <arpa/inet.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -110,6 +111,54 @@ std::string leader_address(const EnsembleInfo& ensemble) {
   return ensemble.leader ? join_host_port(ensemble.leader->host, ensemble.leader->port) : "";
 }
 
+FilterEntry::TextMap node_addresses(const std::string& address) {
+  FilterEntry::TextMap addresses = {{"lan", address}, {"wan", address}};
+  for (std::string& tag : ip_address_tags(address)) addresses.emplace(std::move(tag), address);
+  return addresses;
+}
+
+const std::string& node_address(const Instance& instance) {
+  return instance.record.agent ? instance.record.agent->node_address : instance.record.address;
+}
+
+FilterEntry::TextMap agent_tags(const AgentInfo& member, const std::string& id) {
+  return {{"acls", "0"},
+          {"build", fmt::format("{}:{}", kConsulVersion, kConsulRevision)},
+          {"dc", member.datacenter},
+          {"id", id},
+          {"paddock_version", member.version},
+          {"role", "node"},
+          {"segment", ""},
+          {"vsn", "2"},
+          {"vsn_max", "3"},
+          {"vsn_min", "2"}};
+}
+
+// Monitoring tools find the leader by comparing a member's address and the tag `port` with status/leader.
+FilterEntry::TextMap server_tags(const AgentInfo& member, const std::string& id, int32_t port) {
+  FilterEntry::TextMap tags = agent_tags(member, id);
+  tags["role"] = "consul";
+  tags["port"] = std::to_string(port);
+  return tags;
+}
+
+constexpr int64_t kMemberAlive = 1;
+constexpr int64_t kMemberFailed = 4;
+
+void write_member(JsonWriter& json, std::string_view name, std::string_view address,
+                  const FilterEntry::TextMap& tags, int64_t status) {
+  json.open('{');
+  json.key("Name").string(name);
+  json.key("Addr").string(address);
+  json.key("Tags").object(tags);
+  json.key("Status").number(status);
+  json.raw(R"("Port":0,"ProtocolMin":0,"ProtocolMax":0,"ProtocolCur":0)");
+  json.raw(R"("DelegateMin":0,"DelegateMax":0,"DelegateCur":0)");
+  json.close('}');
+}
+
+constexpr std::string_view kNoProxy = R"({"MeshGateway":{},"Expose":{}})";
+
 // The checks that no znode lists.
 const services::AgentCheck& serf_check(bool has_failed) {
   static const services::AgentCheck alive{
@@ -206,8 +255,7 @@ class DocumentWriter {
     const services::ServiceRecord& record = instance.record;
     const services::AgentRegistration& details = details_of(instance);
     const std::string id = record.agent ? details.node_id : node_id(record.address);
-    FilterEntry::TextMap node_addresses;
-    if (record.agent) node_addresses = {{"lan", details.node_address}, {"wan", details.node_address}};
+    const FilterEntry::TextMap addresses = node_addresses(node_address(instance));
     const services::AgentCheck implied =
         record.agent ? serf_check(instance.has_failed) : session_check(instance);
     FilterEntry::List all_checks = {filter_entry(instance, implied)};
@@ -216,9 +264,9 @@ class DocumentWriter {
     FilterEntry entry;
     entry.node = instance.node_name();
     entry.node_id = id;
-    entry.node_address = record.agent ? details.node_address : record.address;
+    entry.node_address = node_address(instance);
     entry.datacenter = agent_.datacenter;
-    entry.node_addresses = &node_addresses;
+    entry.node_addresses = &addresses;
     entry.node_meta = &details.node_meta;
     entry.service = instance.service;
     entry.service_id = service_id(instance);
@@ -240,29 +288,40 @@ class DocumentWriter {
     json_.close(']');
   }
 
-  void agent_self(const EnsembleInfo& ensemble) {
-    const std::string id = node_id(agent_.node_name);
-    json_.open('{');
-    json_.key("Config").open('{');
+  void identity(const std::string& id) {
     json_.key("Datacenter").string(agent_.datacenter);
     json_.key("NodeName").string(agent_.node_name);
     json_.key("NodeID").string(id);
     json_.key("Version").string(kConsulVersion);
     json_.key("Revision").string(kConsulRevision);
+  }
+
+  void agent_self(const EnsembleInfo& ensemble) {
+    const std::string id = node_id(agent_.node_name);
+    json_.open('{');
+    json_.key("Config").open('{');
+    identity(id);
     json_.key("PaddockVersion").string(agent_.version);
     json_.raw(R"("Server":true)");
     json_.close('}');
-    json_.key("Member").open('{');
-    json_.key("Name").string(agent_.node_name);
-    json_.key("Tags").object(member_tags(agent_, id, true));
-    json_.raw(R"("Status":1)");
+    json_.key("DebugConfig").open('{');
+    identity(id);
+    json_.raw(R"("ConnectEnabled":false,"ServerMode":true)");
     json_.close('}');
+    write_member(json_.key("Member"), agent_.node_name, ensemble.self.host,
+                 server_tags(agent_, id, ensemble.self.port), kMemberAlive);
     json_.key("Stats").open('{');
+    json_.key("agent").object(
+        {{"check_monitors", "0"}, {"check_ttls", "0"}, {"checks", "0"}, {"services", "0"}});
     json_.key("build").object(build_stats(agent_.version));
-    json_.key("consul").object(
-        {{"acl", "disabled"}, {"leader_addr", leader_address(ensemble)}, {"server", "true"}});
+    json_.key("consul").object({{"acl", "disabled"},
+                                {"bootstrap", "false"},
+                                {"known_datacenters", "1"},
+                                {"leader", ensemble.leader == ensemble.self ? "true" : "false"},
+                                {"leader_addr", leader_address(ensemble)},
+                                {"server", "true"}});
     json_.close('}');
-    json_.raw(R"("Meta":{})");
+    json_.raw(R"("Coord":null,"Meta":{})");
     json_.close('}');
   }
 
@@ -321,22 +380,14 @@ class DocumentWriter {
     json_.close(']');
   }
 
-  // Status 1 is "alive", and 4 is "failed". There is no gossip, and so no port.
   void member(std::string_view name, std::string_view address, const FilterEntry::TextMap& tags,
               bool has_failed) {
     FilterEntry entry;
     entry.node = name;
     entry.address = address;
     entry.meta = &tags;
-    entry.member_status = has_failed ? 4 : 1;
-    if (!filter_.accepts(entry)) return;
-    json_.open('{');
-    json_.key("Name").string(name);
-    json_.key("Addr").string(address);
-    json_.key("Tags").object(tags);
-    json_.raw(R"("Port":0)");
-    json_.key("Status").number(entry.member_status);
-    json_.close('}');
+    entry.member_status = has_failed ? kMemberFailed : kMemberAlive;
+    if (filter_.accepts(entry)) write_member(json_, name, address, tags, entry.member_status);
   }
 
   void members() {
@@ -344,7 +395,7 @@ class DocumentWriter {
     for (const InstancePtr& node : agent_nodes()) {
       const services::AgentRegistration& details = details_of(*node);
       member(node->node_name(), node->record.address,
-             member_tags({agent_.datacenter, details.node, details.version}, details.node_id, false),
+             agent_tags({agent_.datacenter, details.node, details.version}, details.node_id),
              node->has_failed);
     }
     json_.close(']');
@@ -356,7 +407,7 @@ class DocumentWriter {
     for (const ServerAddress& voter : ensemble.voters) {
       const bool shares_host = std::ranges::count(ensemble.voters, voter.host, &ServerAddress::host) > 1;
       const std::string name = shares_host ? fmt::format("{}-{}", voter.host, voter.port) : voter.host;
-      FilterEntry::TextMap tags = member_tags(agent_, node_id(name), true);
+      FilterEntry::TextMap tags = server_tags(agent_, node_id(name), voter.port);
       tags.erase("paddock_version");  // that of another server is not known
       member(fmt::format("{}.{}", name, agent_.datacenter), voter.host, tags, voter.is_dead);
     }
@@ -427,13 +478,9 @@ class DocumentWriter {
     const auto& agent = instance.record.agent;
     json_.key("ID").string(agent ? agent->node_id : node_id(instance.record.address));
     json_.key("Node").string(instance.node_name());
-    json_.key("Address").string(agent ? agent->node_address : instance.record.address);
+    json_.key("Address").string(node_address(instance));
     json_.key("Datacenter").string(agent_.datacenter);
-    json_.key("TaggedAddresses").open('{');
-    if (agent) {
-      for (const char* tag : {"lan", "wan"}) json_.key(tag).string(agent->node_address);
-    }
-    json_.close('}');
+    json_.key("TaggedAddresses").object(node_addresses(node_address(instance)));
   }
 
   void node(const Instance& instance) {
@@ -477,6 +524,7 @@ class DocumentWriter {
     json_.key("Notes").string(one.notes);
     json_.key("Status").string(one.status);
     json_.key("Output").string(one.output);
+    json_.raw(R"("Definition":{})");
     if (one.is_of_node) {
       json_.raw(R"("ServiceID":"","ServiceName":"","ServiceTags":[])");
       const bool is_serf = &one == &serf_check(instance.has_failed);
@@ -517,6 +565,8 @@ class DocumentWriter {
     json_.key("EnableTagOverride").raw(details_of(instance).enables_tag_override ? "true" : "false");
     json_.key("Weights");
     weights(instance);
+    json_.key("Proxy").raw(kNoProxy);
+    json_.raw(R"("Connect":{})");
     close_with_indexes(instance.create_index, instance.modify_index);
   }
 
@@ -549,6 +599,8 @@ class DocumentWriter {
     json_.key("ServiceEnableTagOverride").raw(details_of(instance).enables_tag_override ? "true" : "false");
     json_.key("ServiceWeights");
     weights(instance);
+    json_.key("ServiceProxy").raw(kNoProxy);
+    json_.raw(R"("ServiceKind":"","ServiceConnect":{})");
     close_with_indexes(instance.create_index, instance.modify_index);
   }
 
@@ -561,15 +613,18 @@ class DocumentWriter {
 
 }  // namespace
 
-std::map<std::string, std::string> member_tags(const AgentInfo& member, const std::string& id,
-                                               bool is_server) {
-  return {{"build", fmt::format("{}:{}", kConsulVersion, kConsulRevision)},
-          {"dc", member.datacenter},
-          {"id", id},
-          {"paddock_version", member.version},
-          {"role", is_server ? "consul" : "node"},
-          {"segment", ""},
-          {"vsn", "2"}};
+std::string render_member(const AgentInfo& agent, const std::string& id, const std::string& address) {
+  JsonWriter json;
+  write_member(json, agent.node_name, address, agent_tags(agent, id), kMemberAlive);
+  return json.take();
+}
+
+std::vector<std::string> ip_address_tags(const std::string& address) {
+  in6_addr parsed{};
+  const bool is_ipv6 = ::inet_pton(AF_INET6, address.c_str(), &parsed) == 1;
+  if (is_ipv6 && !IN6_IS_ADDR_V4MAPPED(&parsed)) return {"lan_ipv6", "wan_ipv6"};
+  if (is_ipv6 || ::inet_pton(AF_INET, address.c_str(), &parsed) == 1) return {"lan_ipv4", "wan_ipv4"};
+  return {};
 }
 
 std::map<std::string, std::string> build_stats(const std::string& paddock_version) {
