@@ -83,7 +83,7 @@ may_join_without_debeziums_volume() {
   if [[ $ZOO_CFG_EXTRA =~ (^|[[:space:]])(server\.[0-9]+|dynamicConfigFile)= ]] ||
     { has_bitnami_variables && compgen -e | grep -qE '^ZOO_CFG_(server_[0-9]+|dynamicConfigFile)$'; }; then
     warn "warning: SERVER_COUNT is ignored, because a variable ZOO_CFG_* also lists the servers"
-  elif ! is_number "$SERVER_ID"; then
+  elif ! is_number "${SERVER_ID-}"; then
     warn "$ignored, or add SERVER_ID"
   elif has_standalone_data; then
     warn "$ignored, or empty $data, which holds the data of a standalone server"

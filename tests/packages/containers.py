@@ -197,7 +197,7 @@ class ZooKeeper(ContainerCase):
         def wait_for_service(container):
             self.wait_for("the member's start", lambda: "event=serving" in container.log(), PATIENCE_S)
             return container
-        first = [wait_for_service(one) for one in [member(1, ZOO_DATA_LOG_DIR="/datalog"), member(2), member(3)]][0]
+        first, *_ = map(wait_for_service, [member(1, ZOO_DATA_LOG_DIR="/datalog"), member(2), member(3)])
         self.assertTrue(first.execute("zkCli.sh", "create", "/kept"))
         for has_lost_log in True, False:
             first.kill()
