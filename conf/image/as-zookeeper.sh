@@ -230,6 +230,7 @@ write_myid() {
 write_files() {  # "start" or "draft"
   [[ -w $data ]] || fail "user $EUID may not write in $data, which belongs to user $(stat -c %u "$data" 2>/dev/null || echo 0)"
   read_servers
+  [[ $1 != start || $servers_variable == SERVER_COUNT ]] || rm -f "$data/$DEBEZIUM_MARK"
   write_myid "$1"
   if [[ -n $own_config ]]; then
     [[ ${#servers[@]} -le 1 || -n $(value_in "$own_config" '(server\.[0-9]+|dynamicConfigFile)') ]] ||

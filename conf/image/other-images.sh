@@ -3,7 +3,7 @@
 # files often mix the variables of several images, so one kind never switches another off.
 # shellcheck disable=SC2154  # as-zookeeper.sh sets `data`, `log`, `own_config` and `port`
 
-# An empty file in the data directory: the server was new when SERVER_COUNT first applied.
+# An empty file in the data directory: the server was new when SERVER_COUNT first applied. A start without SERVER_COUNT removes it.
 DEBEZIUM_MARK=.member-by-server-count
 
 has_bitnami_variables() {
@@ -103,7 +103,9 @@ read_debezium_servers() {
   elif [[ -n $own_config ]]; then  # its list applies; it may be the one that the last start has generated
     server_id=${server_id:-$SERVER_ID}
   else
-    server_id=$SERVER_ID
+    server_id=$((10#$SERVER_ID))
+    ((server_id >= 1 && server_id <= SERVER_COUNT)) ||
+      warn "SERVER_ID is $SERVER_ID, but must be between 1 and SERVER_COUNT, which is $SERVER_COUNT. For a standalone server, remove SERVER_COUNT"
     [[ -e $data/$DEBEZIUM_MARK ]] || : >"$data/$DEBEZIUM_MARK"
     # A standalone server that has been reset leaves the default id.
     [[ -e $data/paddock/ID || $(cat "$data/myid" 2>/dev/null) == "$server_id" ]] || rm -f "$data/myid"

@@ -269,6 +269,20 @@ class ZooKeeper(ContainerCase):
         self.output("paddock", "restore", "--from", "/data/.backup", "--data-dir", "/data", volumes=volumes, **DEBEZIUM_MEMBER)
         self.assertIn("server 2 of 3", self.output("paddockd", "--check", "/conf/zoo.cfg", volumes=volumes, **DEBEZIUM_MEMBER))
 
+    def test_a_server_that_has_only_prepared_to_join_and_then_run_alone_stays_standalone(self):
+        volumes = {"/data": "data"}
+        self.output("true", volumes=volumes, **DEBEZIUM_MEMBER)
+        self.assertIn("SERVER_COUNT is ignored", self.keeps_znode(volumes=volumes, then=DEBEZIUM_MEMBER).log())
+
+    def test_a_server_that_cannot_join_debeziums_ensemble_serves_once_the_count_is_removed(self):
+        volumes = {"/data": "data"}
+        for number in "0", "4":
+            self.assertIn("must be between 1 and SERVER_COUNT", self.output(code=2, volumes=volumes, SERVER_ID=number, SERVER_COUNT="3"))
+        member = self.start(volumes=volumes, **DEBEZIUM_MEMBER)
+        self.wait_for("the member's id", (self.engine.volume("data") / "paddock/ID").exists, PATIENCE_S)
+        member.kill()
+        self.assertTrue(self.serving(volumes=volumes, SERVER_ID="2").execute("zkCli.sh", "create", "/alone"))
+
     def test_data_in_an_anonymous_volume_beside_a_mounted_directory_causes_a_warning(self):
         volumes = {"/srv/state": "state"}
         for words in ((), ("etcd",), ("sh", "-c", "zkServer.sh start-foreground")):
