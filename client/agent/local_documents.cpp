@@ -195,10 +195,12 @@ std::string published_node_state(const LocalServices& local) {
 http::Response describe_agent(const LocalServices& local) {
   const NodeInfo& node = local.node();
   Json config = {{"Datacenter", node.datacenter},
+                 {"PrimaryDatacenter", node.datacenter},
                  {"NodeName", node.name},
                  {"NodeID", node.id},
                  {"Version", catalog::kConsulVersion},
-                 {"Revision", catalog::kConsulRevision}};
+                 {"Revision", catalog::kConsulRevision},
+                 {"BuildDate", "1970-01-01T00:00:01Z"}};  // Consul's value for an unknown date
   // Nomad reads here that there is no service mesh and no DNS. The port -1 is closed.
   Json debug_config = {{"AdvertiseAddrLAN", node.address},
                        {"ConnectEnabled", false},
@@ -223,10 +225,10 @@ std::string content_hash(const ServiceDefinition& service) {
   return fmt::format("{:x}", std::hash<std::string>()(dump(service_json(service))));
 }
 
-http::Response describe_service(const ServiceDefinition& service) {
+http::Response describe_service(const ServiceDefinition& service, const std::string& datacenter) {
   const std::string hash = content_hash(service);
   Json object = service_json(with_address_tags(service));
-  object["ContentHash"] = hash;
+  object.update({{"ContentHash", hash}, {"Datacenter", datacenter}});
   http::Response response = json_response(dump(object));
   response.headers.emplace_back("X-Consul-ContentHash", hash);
   return response;
@@ -237,7 +239,9 @@ http::Response list_services(const LocalServices& local, const catalog::Filter& 
   for (const auto& [id, service] : local.services()) {
     if (id == kNodeId) continue;
     const ServiceDefinition shown = with_address_tags(service.definition);
-    if (filter.accepts(service_filter_entry(shown))) object[id] = service_json(shown);
+    if (!filter.accepts(service_filter_entry(shown))) continue;
+    object[id] = service_json(shown);
+    object[id]["Datacenter"] = local.node().datacenter;
   }
   return json_response(dump(object));
 }
@@ -250,6 +254,9 @@ http::Response list_checks(const LocalServices& local, const catalog::Filter& fi
                     {"ServiceID", id},
                     {"ServiceName", service.definition.name},
                     {"ServiceTags", service.definition.tags},
+                    {"Interval", ""},
+                    {"Timeout", ""},
+                    {"ExposedPort", 0},
                     {"Definition", Json::object()},
                     {"CreateIndex", 0},
                     {"ModifyIndex", 0}});

@@ -25,7 +25,7 @@ std::string published_node_state(const LocalServices& local);
 http::Response describe_agent(const LocalServices& local);
 // The ContentHash of describe_service(), which changes with the rest of that response.
 std::string content_hash(const ServiceDefinition& service);
-http::Response describe_service(const ServiceDefinition& service);
+http::Response describe_service(const ServiceDefinition& service, const std::string& datacenter);
 http::Response list_services(const LocalServices& local, const catalog::Filter& filter = {});
 http::Response list_checks(const LocalServices& local, const catalog::Filter& filter = {});
 

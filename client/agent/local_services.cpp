@@ -199,7 +199,7 @@ Decision LocalServices::decide(const LocalRequest& request, Instant now) const {
       return {list_checks(*this, request.filter)};
     case Action::show_service:
       if (service == nullptr) return {text_response(404, "unknown service ID: " + request.id)};
-      return {describe_service(service->definition)};
+      return {describe_service(service->definition, node_.datacenter)};
     case Action::register_service:
       return define(request.service, !request.replaces_checks, now);
     case Action::deregister_service:

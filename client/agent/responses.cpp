@@ -139,7 +139,8 @@ http::Response render_txn(const KeyTxnResult& result, int64_t zxid, bool is_read
   }
   // Consul repeats the headers of a read in its body, with the age in nanoseconds.
   const std::string read_details =
-      is_read_only ? fmt::format(R"(,"Index":0,"LastContact":{},"KnownLeader":{},"ConsistencyLevel":"")",
+      is_read_only ? fmt::format(R"(,"Index":0,"LastContact":{},"KnownLeader":{},"ConsistencyLevel":"",)"
+                                 R"("NotModified":false,"Backend":0,"ResultsFilteredByACLs":false)",
                                  stale_ms.value_or(0) * 1'000'000, !stale_ms)
                    : "";
   http::Response response = json_response(fmt::format(R"({{"Results":{},"Errors":{}{}}})",

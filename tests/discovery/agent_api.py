@@ -315,6 +315,7 @@ class Services(AgentCase):
             return query
         self.assertEqual(watch("10ms").result()[2]["Port"], 80)
         self.assertEqual(agent.ok("GET", "agent/service/web?hash=other")["Port"], 80)
+        self.assertEqual(agent.call("GET", "agent/service/web?hash=other&wait=soon").status, 400)
         query = watch("5m")
         agent.register("db")
         agent.register("web", Port=80)

@@ -74,6 +74,15 @@ ABSENT_FIELDS = (
     "x-consul-effective-consistency")
 # The reference is a server. Consul's other agents lack these too, and Paddock's agent/members lists only agents.
 SERVER_FIELDS = "*/Tags/port", "/Stats/consul/bootstrap", "/Stats/consul/known_datacenters", "/Stats/consul/leader*"
+# The reference is Consul 1.7. Consul 1.14, which Paddock reports as its version, also has these.
+LATER_FIELDS = {"check": {"Interval": "", "Timeout": "", "ExposedPort": 0},
+                "local service": {"Datacenter": "dc1"},
+                "service": {"PeerName": ""},
+                "catalog entry": {"ServiceSocketPath": ""},
+                "proxy": {"Mode": ""},
+                "configuration": {"PrimaryDatacenter": "dc1", "BuildDate": "1970-01-01T00:00:01Z"},
+                "build": {"version_metadata": ""},
+                "read transaction": {"NotModified": False, "Backend": 0, "ResultsFilteredByACLs": False}}
 
 
 def fields(value, path=""):
@@ -132,6 +141,8 @@ class Side:
         if not isinstance(value, dict):
             return value
         result = {name: self.normalized(one) for name, one in value.items() if name not in ("CreateIndex", "ModifyIndex")}
+        for later in LATER_FIELDS["check"] if "CheckID" in value else LATER_FIELDS["local service"] if "Weights" in value else ():
+            result.pop(later, None)
         if value.get("CheckID") == "disk":  # of HOST_FILE
             result["Type"] = ""
         if "Key" in value:
@@ -427,6 +438,20 @@ class Differential(AgentCase):
             for path in "catalog/service", "health/service", "health/checks":
                 with self.subTest(f"{path}/plain"):
                     self.same_fields(consul.call("GET", f"{path}/four"), api.call("GET", f"{path}/plain"), ["*Service*TaggedAddresses*"])
+
+    def test_responses_have_the_fields_that_consul_has_added_since(self):
+        agent = self.sides[1].api
+        agent.register("web", Check={"TTL": "1h"})
+        documents = [("local service", agent.ok("GET", "agent/services")["web"]), ("local service", agent.ok("GET", "agent/service/web")),
+                     ("check", agent.ok("GET", "agent/checks")["service:web"]), ("read transaction", agent.ok("PUT", "txn", [operation("get-tree", "a")]))]
+        for api in agent, Api(self.server.http_port):
+            self.wait_equal(lambda api=api: len(api.ok("GET", "health/service/web")), 1)
+            (health,), (entry,) = api.ok("GET", "health/service/web"), api.ok("GET", "catalog/service/web")
+            own = api.ok("GET", "agent/self")
+            documents += [("configuration", own["Config"]), ("build", own["Stats"]["build"]), ("service", health["Service"]), ("catalog entry", entry),
+                          ("proxy", health["Service"]["Proxy"]), ("proxy", entry["ServiceProxy"]), *(("check", one) for one in health["Checks"])]
+        for kind, document in documents:
+            self.assertEqual({name: document.get(name) for name in LATER_FIELDS[kind]}, LATER_FIELDS[kind])
 
     def test_deregistration_from_the_catalog(self):
         for body in {"Node": "none"}, {"node": "a", "serviceid": "none", "Datacenter": "dc1", "Address": "", "CheckID": ""}, {}, {"ServiceID": "a"}:

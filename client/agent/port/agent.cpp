@@ -106,7 +106,8 @@ class Agent {
     port.names = own_host_names(options_.node);
     port.accepts_any_host = true;  // parse_request() refuses these, with a message that fits the agent
     port.kind = net::PortKind::client;
-    http_.set_max_connections(2 * kMaxBlockingQueries + 1024);
+    // The catalog, the store and the service watches each have this limit.
+    http_.set_max_connections(3 * kMaxBlockingQueries + 1024);
     // The callback is called again only after a failure, and then the thread is never started.
     const auto opened = std::make_shared<Status>(ok_status());
     http_.listen(

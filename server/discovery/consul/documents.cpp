@@ -157,7 +157,7 @@ void write_member(JsonWriter& json, std::string_view name, std::string_view addr
   json.close('}');
 }
 
-constexpr std::string_view kNoProxy = R"({"MeshGateway":{},"Expose":{}})";
+constexpr std::string_view kNoProxy = R"({"Mode":"","MeshGateway":{},"Expose":{}})";
 
 // The checks that no znode lists.
 const services::AgentCheck& serf_check(bool has_failed) {
@@ -290,10 +290,12 @@ class DocumentWriter {
 
   void identity(const std::string& id) {
     json_.key("Datacenter").string(agent_.datacenter);
+    json_.key("PrimaryDatacenter").string(agent_.datacenter);
     json_.key("NodeName").string(agent_.node_name);
     json_.key("NodeID").string(id);
     json_.key("Version").string(kConsulVersion);
     json_.key("Revision").string(kConsulRevision);
+    json_.raw(R"("BuildDate":"1970-01-01T00:00:01Z")");  // Consul's value for an unknown date
   }
 
   void agent_self(const EnsembleInfo& ensemble) {
@@ -524,7 +526,7 @@ class DocumentWriter {
     json_.key("Notes").string(one.notes);
     json_.key("Status").string(one.status);
     json_.key("Output").string(one.output);
-    json_.raw(R"("Definition":{})");
+    json_.raw(R"("Interval":"","Timeout":"","ExposedPort":0,"Definition":{})");
     if (one.is_of_node) {
       json_.raw(R"("ServiceID":"","ServiceName":"","ServiceTags":[])");
       const bool is_serf = &one == &serf_check(instance.has_failed);
@@ -566,7 +568,7 @@ class DocumentWriter {
     json_.key("Weights");
     weights(instance);
     json_.key("Proxy").raw(kNoProxy);
-    json_.raw(R"("Connect":{})");
+    json_.raw(R"("Connect":{},"PeerName":"")");
     close_with_indexes(instance.create_index, instance.modify_index);
   }
 
@@ -600,7 +602,7 @@ class DocumentWriter {
     json_.key("ServiceWeights");
     weights(instance);
     json_.key("ServiceProxy").raw(kNoProxy);
-    json_.raw(R"("ServiceKind":"","ServiceConnect":{})");
+    json_.raw(R"("ServiceKind":"","ServiceSocketPath":"","ServiceConnect":{})");
     close_with_indexes(instance.create_index, instance.modify_index);
   }
 
@@ -631,7 +633,8 @@ std::map<std::string, std::string> build_stats(const std::string& paddock_versio
   return {{"paddock_version", paddock_version},
           {"prerelease", ""},
           {"revision", kConsulRevision},
-          {"version", kConsulVersion}};
+          {"version", kConsulVersion},
+          {"version_metadata", ""}};
 }
 
 std::string render(const Selection& selection, const Catalog& catalog, const AgentInfo& agent,
