@@ -78,8 +78,9 @@ void KeepAlive::tick(Now now) {
     const bool is_kept =
         is_unread ? parts_.sessions.is_serving() : is_kept_waiting(*connection, now.monotonic);
     // kazoo gives up as much as 0.8 s early if it has sent a ping, which may be in the input that waits.
-    const bool may_have_pinged = is_unread && connection->has_backlog &&
-                                 now.monotonic >= connection->sent_at.plus_ms(connection->timeout_ms / 5 * 2);
+    const bool may_have_pinged =
+        is_unread && connection->has_backlog &&
+        now.monotonic >= connection->sent_at.plus_ms(int64_t{connection->timeout_ms} * 2 / 5);
     if (is_kept && (may_have_pinged || is_about_to_disconnect(*connection, now.monotonic)))
       respond(*connection, now.monotonic);
     connection->is_watched = false;
