@@ -145,7 +145,7 @@ class ResponseMemory(cases.ServerCase):
 
     def test_the_kernel_holds_little_for_a_slow_reader(self):
         """A control group is charged for socket buffers too."""
-        self.start({})
+        self.start(LIMIT)
         self.write("create", create_body("/value", bytes(800_000)))
         reader = self.connect()
         reader.pipeline([("getData", path_body("/value"))] * 4)

@@ -42,7 +42,8 @@ constexpr int64_t kLateMs = kServicePatienceMs / 10;  // as a DeadlineQueue may 
 // would wait for all the ClientHellos that the kernel has reported before it.
 constexpr int kHandshakesPerBatch = 8;
 // A control group is charged for socket buffers, and the kernel would take megabytes for each slow reader.
-// Bytes in flight do not count, so this does not limit a long link.
+// Bytes in flight do not count, so this does not limit a long link. A large response takes more system calls
+// and wake-ups with it, so it applies only under a memory limit.
 constexpr int kMaxUnsentInKernel = 128 << 10;
 
 }  // namespace
@@ -197,8 +198,10 @@ void ClientServer::Impl::admit(tcp::socket socket, Connection::Language language
     return;
   }
   socket.set_option(tcp::no_delay(true), error);
-  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kMaxUnsentInKernel,
-               sizeof kMaxUnsentInKernel);
+  if (const bool has_memory_limit = options_.large_frame_bytes != SIZE_MAX; has_memory_limit) {
+    ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kMaxUnsentInKernel,
+                 sizeof kMaxUnsentInKernel);
+  }
   if (options_.keep_alive) socket.set_option(asio::socket_base::keep_alive(true), error);
 
   const ConnectionId id{++last_id_};
