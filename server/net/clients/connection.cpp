@@ -165,9 +165,11 @@ void Connection::read() {
 
 // An error or the end of the stream is met again when the backlog has been delivered.
 bool Connection::read_ahead(size_t max_bytes) {
+  const size_t max_input_bytes = input_bytes() + max_bytes;
   size_t total = 0;
   while (wire_->has_input()) {
-    if (total >= max_bytes) return false;
+    // A frame that does not fit must not get its buffer here, because the FrameBudget would not count it.
+    if (total >= max_bytes || input_bytes() >= max_input_bytes) return false;
     if (!begun_)
       begun_ = std::make_unique<jute::FrameSplitter>(frame_limit_of(owner_.options()).widest());
     error_code error;

@@ -39,6 +39,42 @@ struct Busy : ServerFixture {
   }
 };
 
+// A server whose clients wait long for their turn after the frame "heavy".
+struct Indebted : ServerFixture {
+  static ClientServerOptions options() {
+    ClientServerOptions options;
+    options.work_quantum_us = 10;
+    options.io_threads_min_connections = 0;
+    return options;
+  }
+  explicit Indebted(size_t thread_count) : ServerFixture(options(), thread_count) {}
+
+  bool on_frame(ConnectionId connection, std::string_view frame) override {
+    if (frame == "heavy") std::this_thread::sleep_for(10ms);
+    has_long_rounds = has_long_rounds || frame == "heavy";
+    return ServerFixture::on_frame(connection, frame);
+  }
+  void on_batch_end() override {
+    ServerFixture::on_batch_end();
+    if (has_long_rounds) std::this_thread::sleep_for(10ms);
+  }
+  void on_backlog(ConnectionId, bool heard, bool) override { ++(heard ? heard_count : silent_count); }
+  void on_backlog_pings(ConnectionId, int32_t count) override { pings += count; }
+  Tcp::socket connect_in_debt() {
+    worker = connect_with_session();
+    auto socket = connect_with_session();
+    write(worker, framed("heavy"));
+    until([&] { return has_long_rounds; });
+    return socket;
+  }
+
+  Tcp::socket worker{io};
+  bool has_long_rounds = false;
+  int heard_count = 0;
+  int silent_count = 0;
+  int pings = 0;
+};
+
 std::string times(int count, std::string_view frame) {
   std::string stream;
   for (int i = 0; i < count; ++i) stream += framed(frame);
@@ -84,32 +120,8 @@ TEST_CASE("time in which the thread does not run is not reported as work") {
 }
 
 TEST_CASE("the pings of a connection that waits for its turn are reported, and its frames keep their order") {
-  struct Indebted : ServerFixture {
-    using ServerFixture::ServerFixture;
-    bool on_frame(ConnectionId connection, std::string_view frame) override {
-      if (frame == "heavy") std::this_thread::sleep_for(10ms);
-      has_long_rounds = has_long_rounds || frame == "heavy";
-      return ServerFixture::on_frame(connection, frame);
-    }
-    void on_batch_end() override {
-      ServerFixture::on_batch_end();
-      if (has_long_rounds) std::this_thread::sleep_for(10ms);
-    }
-    void on_backlog(ConnectionId, bool heard, bool) override { ++(heard ? heard_count : silent_count); }
-    void on_backlog_pings(ConnectionId, int32_t count) override { pings += count; }
-    bool has_long_rounds = false;
-    int heard_count = 0;
-    int silent_count = 0;
-    int pings = 0;
-  };
-  ClientServerOptions options;
-  options.work_quantum_us = 10;
-  options.io_threads_min_connections = 0;
-  Indebted fixture(options, GENERATE(0, 1));
-  auto worker = fixture.connect_with_session();
-  auto quiet = fixture.connect_with_session();
-  fixture.write(worker, framed("heavy"));
-  fixture.until([&] { return fixture.has_long_rounds; });
+  Indebted fixture(GENERATE(0U, 1U));
+  auto quiet = fixture.connect_in_debt();
   const std::string stream = framed("read") + framed(std::string("\xff\xff\xff\xfe\0\0\0\x0b", 8));
   fixture.write(quiet, stream);
   fixture.until([&] { return fixture.pings == 1; });
@@ -120,6 +132,19 @@ TEST_CASE("the pings of a connection that waits for its turn are reported, and i
   CHECK(fixture.frames.back() == "heavy");
   fixture.has_long_rounds = false;
   CHECK(fixture.read(quiet, stream.size()) == stream);
+}
+
+TEST_CASE("a large frame that waits for its turn is not read ahead, and its client counts as heard") {
+  Indebted fixture(GENERATE(0U, 1U));
+  auto sender = fixture.connect_in_debt();
+  const std::string request = framed(std::string(100'000, 'x'));
+  const auto received = fixture.server->counters().bytes_received;
+  fixture.write(sender, request.substr(0, 20'000));
+  fixture.until([&] { return fixture.heard_count >= 2; });
+  CHECK(fixture.server->counters().bytes_received - received < 1000);
+  fixture.has_long_rounds = false;
+  fixture.write(sender, request.substr(20'000));
+  CHECK(fixture.read(sender, request.size()) == request);
 }
 
 TEST_CASE("an address that asks for much does not keep others waiting, however many connections it has") {
