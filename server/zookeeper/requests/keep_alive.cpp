@@ -12,6 +12,9 @@ using Stage = ClientConnection::Stage;
 
 namespace {
 
+// The longest usual time between two calls of backlog() for a connection.
+constexpr int64_t kBacklogReportGapMs = 200;
+
 // The client is heard, but the service has nothing to answer: a request is still arriving, or the host holds
 // it. The client's pings cannot pass that request.
 bool has_unread_request(const ClientConnection& connection, Instant now) {
@@ -77,10 +80,11 @@ void KeepAlive::tick(Now now) {
     const bool is_unread = has_unread_request(*connection, now.monotonic);
     const bool is_kept =
         is_unread ? parts_.sessions.is_serving() : is_kept_waiting(*connection, now.monotonic);
-    // kazoo gives up as much as 0.8 s early if it has sent a ping, which may be in the input that waits.
-    const bool may_have_pinged =
-        is_unread && connection->has_backlog &&
-        now.monotonic >= connection->sent_at.plus_ms(int64_t{connection->timeout_ms} * 2 / 5);
+    // kazoo gives up as much as 0.8 s early if it has sent a ping, which may be in input that cannot be read.
+    // Such a client is heard all the time, unlike one whose whole input has been read ahead.
+    const Instant early = connection->sent_at.plus_ms(int64_t{connection->timeout_ms} * 2 / 5);
+    const bool may_have_pinged = is_unread && connection->has_backlog && now.monotonic >= early &&
+                                 connection->heard_at.plus_ms(kBacklogReportGapMs) >= early;
     if (is_kept && (may_have_pinged || is_about_to_disconnect(*connection, now.monotonic)))
       respond(*connection, now.monotonic);
     connection->is_watched = false;

@@ -205,6 +205,18 @@ TEST_CASE("an operator's tool is not held back by the limits that it is to remov
   CHECK(tool.heard().size() == 5);
 }
 
+TEST_CASE("only a client whose input cannot be read gets an early ping response that it has not requested") {
+  BrakedServer server;
+  Client client = server.client();
+  const bool is_blocked = GENERATE(false, true);
+  server.live(1000);
+  for (int i = 0; i < 16; ++i) {
+    server.replica().client_backlog(client.connection(), i == 0 || is_blocked, true, server.now());
+    server.live(250);
+  }
+  CHECK(client.heard() == (is_blocked ? Heard{"-2 ok"} : Heard{}));
+}
+
 TEST_CASE("a ping that was answered from the backlog is not answered again when it is delivered") {
   BrakedServer server;
   for (int i = 0; i < 3; ++i) server.alice.get("/app");
