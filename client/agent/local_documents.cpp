@@ -1,5 +1,8 @@
 #include "client/agent/local_documents.h"
 
+#include <functional>
+#include <utility>
+
 #include "client/agent/definition_reader.h"
 #include "client/agent/responses.h"
 #include "protocol/base/text.h"
@@ -38,6 +41,13 @@ std::vector<Json> checks_json(const LocalService& service, bool is_published) {
         check_type(check.kind));
   }
   return checks;
+}
+
+// As in Consul, an IP address is also a tagged address, unless the definition uses those tags itself.
+ServiceDefinition with_address_tags(ServiceDefinition service) {
+  for (std::string& tag : catalog::ip_address_tags(service.address))
+    service.tagged_addresses.emplace(std::move(tag), services::TaggedAddress{service.address, service.port});
+  return service;
 }
 
 Json service_json(const ServiceDefinition& service) {
@@ -156,7 +166,7 @@ recipes::ServiceInstance published_instance(const LocalServices& local, const st
                     {"PassingWeight", definition.passing_weight},
                     {"WarningWeight", definition.warning_weight},
                     {"EnableTagOverride", definition.enables_tag_override},
-                    {"TaggedAddresses", tagged_addresses_json(definition)}});
+                    {"TaggedAddresses", tagged_addresses_json(with_address_tags(definition))}});
     if (instance.name != definition.name) details["Service"] = definition.name;
     for (Json& check : checks_json(service, true)) details["Checks"].push_back(std::move(check));
   }
@@ -185,10 +195,12 @@ std::string published_node_state(const LocalServices& local) {
 http::Response describe_agent(const LocalServices& local) {
   const NodeInfo& node = local.node();
   Json config = {{"Datacenter", node.datacenter},
+                 {"PrimaryDatacenter", node.datacenter},
                  {"NodeName", node.name},
                  {"NodeID", node.id},
                  {"Version", catalog::kConsulVersion},
-                 {"Revision", catalog::kConsulRevision}};
+                 {"Revision", catalog::kConsulRevision},
+                 {"BuildDate", "1970-01-01T00:00:01Z"}};  // Consul's value for an unknown date
   // Nomad reads here that there is no service mesh and no DNS. The port -1 is closed.
   Json debug_config = {{"AdvertiseAddrLAN", node.address},
                        {"ConnectEnabled", false},
@@ -199,28 +211,37 @@ http::Response describe_agent(const LocalServices& local) {
                        {"ServerMode", false}};
   debug_config.update(config);
   config.update({{"PaddockVersion", node.version}, {"Server", false}});
-  const Json member = {
-      {"Name", node.name},
-      {"Addr", node.address},
-      {"Port", 0},
-      {"Status", 1},
-      {"Tags", catalog::member_tags({node.datacenter, node.name, node.version}, node.id, false)}};
+  const Json member =
+      Json::parse(catalog::render_member({node.datacenter, node.name, node.version}, node.id, node.address));
   return json_response(dump({{"Config", config},
+                             {"Coord", nullptr},
                              {"DebugConfig", debug_config},
                              {"Member", member},
                              {"Meta", local.find(kNodeId)->definition.meta},
                              {"Stats", agent_stats(local)}}));
 }
 
-http::Response describe_service(const ServiceDefinition& service) {
-  return json_response(dump(service_json(service)));
+std::string content_hash(const ServiceDefinition& service) {
+  return fmt::format("{:x}", std::hash<std::string>()(dump(service_json(service))));
+}
+
+http::Response describe_service(const ServiceDefinition& service, const std::string& datacenter) {
+  const std::string hash = content_hash(service);
+  Json object = service_json(with_address_tags(service));
+  object.update({{"ContentHash", hash}, {"Datacenter", datacenter}});
+  http::Response response = json_response(dump(object));
+  response.headers.emplace_back("X-Consul-ContentHash", hash);
+  return response;
 }
 
 http::Response list_services(const LocalServices& local, const catalog::Filter& filter) {
   Json object = Json::object();
   for (const auto& [id, service] : local.services()) {
-    if (id != kNodeId && filter.accepts(service_filter_entry(service.definition)))
-      object[id] = service_json(service.definition);
+    if (id == kNodeId) continue;
+    const ServiceDefinition shown = with_address_tags(service.definition);
+    if (!filter.accepts(service_filter_entry(shown))) continue;
+    object[id] = service_json(shown);
+    object[id]["Datacenter"] = local.node().datacenter;
   }
   return json_response(dump(object));
 }
@@ -233,6 +254,9 @@ http::Response list_checks(const LocalServices& local, const catalog::Filter& fi
                     {"ServiceID", id},
                     {"ServiceName", service.definition.name},
                     {"ServiceTags", service.definition.tags},
+                    {"Interval", ""},
+                    {"Timeout", ""},
+                    {"ExposedPort", 0},
                     {"Definition", Json::object()},
                     {"CreateIndex", 0},
                     {"ModifyIndex", 0}});

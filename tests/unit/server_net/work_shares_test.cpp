@@ -39,6 +39,42 @@ struct Busy : ServerFixture {
   }
 };
 
+// A server whose clients wait long for their turn after the frame "heavy".
+struct Indebted : ServerFixture {
+  static ClientServerOptions options() {
+    ClientServerOptions options;
+    options.work_quantum_us = 10;
+    options.io_threads_min_connections = 0;
+    return options;
+  }
+  explicit Indebted(size_t thread_count) : ServerFixture(options(), thread_count) {}
+
+  bool on_frame(ConnectionId connection, std::string_view frame) override {
+    if (frame == "heavy") std::this_thread::sleep_for(10ms);
+    has_long_rounds = has_long_rounds || frame == "heavy";
+    return ServerFixture::on_frame(connection, frame);
+  }
+  void on_batch_end() override {
+    ServerFixture::on_batch_end();
+    if (has_long_rounds) std::this_thread::sleep_for(10ms);
+  }
+  void on_backlog(ConnectionId, bool heard, bool) override { ++(heard ? heard_count : silent_count); }
+  void on_backlog_pings(ConnectionId, int32_t count) override { pings += count; }
+  Tcp::socket connect_in_debt() {
+    worker = connect_with_session();
+    auto socket = connect_with_session();
+    write(worker, framed("heavy"));
+    until([&] { return has_long_rounds; });
+    return socket;
+  }
+
+  Tcp::socket worker{io};
+  bool has_long_rounds = false;
+  int heard_count = 0;
+  int silent_count = 0;
+  int pings = 0;
+};
+
 std::string times(int count, std::string_view frame) {
   std::string stream;
   for (int i = 0; i < count; ++i) stream += framed(frame);
@@ -64,6 +100,51 @@ TEST_CASE("a share: what is spent above the quantum is owed in later rounds, wha
   for (int round = 0; round < 100; ++round) shares.next_round();
   shares.charge(share, 1ms);
   CHECK_FALSE(shares.may_work(share));
+}
+
+TEST_CASE("an address owes no more than the limit, however long its request seems to take") {
+  WorkShares shares(2ms);
+  WorkShare share;
+  for (int i = 0; i < 3; ++i) shares.charge(share, 2s);
+  int rounds = 0;
+  for (; !shares.may_work(share); ++rounds) shares.next_round();
+  CHECK(rounds == 1 + WorkShares::kMaxDebt / 2ms);
+}
+
+TEST_CASE("time in which the thread does not run is not reported as work") {
+  WorkShares shares(2ms);
+  WorkShare share;
+  Turn turn(shares, share);
+  std::this_thread::sleep_for(200ms);
+  CHECK(turn.end() < 100ms);
+}
+
+TEST_CASE("the pings of a connection that waits for its turn are reported, and its frames keep their order") {
+  Indebted fixture(GENERATE(0U, 1U));
+  auto quiet = fixture.connect_in_debt();
+  const std::string stream = framed("read") + framed(std::string("\xff\xff\xff\xfe\0\0\0\x0b", 8));
+  fixture.write(quiet, stream);
+  fixture.until([&] { return fixture.pings == 1; });
+  // A client that sends nothing more must expire.
+  const int heard_count = fixture.heard_count;
+  fixture.until([&] { return fixture.silent_count >= 2; });
+  CHECK(fixture.heard_count == heard_count);
+  CHECK(fixture.frames.back() == "heavy");
+  fixture.has_long_rounds = false;
+  CHECK(fixture.read(quiet, stream.size()) == stream);
+}
+
+TEST_CASE("a large frame that waits for its turn is not read ahead, and its client counts as heard") {
+  Indebted fixture(GENERATE(0U, 1U));
+  auto sender = fixture.connect_in_debt();
+  const std::string request = framed(std::string(100'000, 'x'));
+  const auto received = fixture.server->counters().bytes_received;
+  fixture.write(sender, request.substr(0, 20'000));
+  fixture.until([&] { return fixture.heard_count >= 2; });
+  CHECK(fixture.server->counters().bytes_received - received < 1000);
+  fixture.has_long_rounds = false;
+  fixture.write(sender, request.substr(20'000));
+  CHECK(fixture.read(sender, request.size()) == request);
 }
 
 TEST_CASE("an address that asks for much does not keep others waiting, however many connections it has") {
