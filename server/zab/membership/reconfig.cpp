@@ -43,14 +43,15 @@ ErrorCode remove_all(Membership& membership, std::string_view leaving) {
   return ErrorCode::ok;
 }
 
-ErrorCode add(Membership& membership, std::string_view joiner) {
+ErrorCode add(Membership& membership, std::string_view joiner, bool needs_client_port) {
   const std::vector<std::string_view> sides = parts_of(joiner, '=');
   if (sides.size() != 2) return ErrorCode::bad_arguments;
   const size_t dot = sides[0].rfind('.');
   const auto id = parse_number(dot == std::string_view::npos ? sides[0] : sides[0].substr(dot + 1));
   if (!id) return ErrorCode::marshalling_error;
   auto member = parse_server_line(ServerId{*id}, sides[1]);
-  if (!member || !(member->client || member->secure_client)) return ErrorCode::bad_arguments;
+  if (!member) return ErrorCode::bad_arguments;
+  if (needs_client_port && !member->client && !member->secure_client) return ErrorCode::bad_arguments;
   for (const auto& [other, known] : membership.members) {
     if (other != member->id && share_an_address(*member, known)) return ErrorCode::bad_arguments;
   }
@@ -61,12 +62,16 @@ ErrorCode add(Membership& membership, std::string_view joiner) {
 // A configuration with groups can only be replaced as a whole.
 ErrorCode change(Membership& membership, const ReconfigRequest& request) {
   if (membership.hierarchical) return ErrorCode::bad_arguments;
+  // ZooKeeper always requires a client port. In an ensemble with only TLS, that forces a line with ";;",
+  // which its clients before 3.10 cannot parse.
+  const bool needs_client_port = std::ranges::any_of(
+      membership.members, [](const auto& each) { return each.second.client.has_value(); });
   if (request.leaving) {
     if (const ErrorCode err = remove_all(membership, *request.leaving); err != ErrorCode::ok) return err;
   }
   if (!request.joining) return ErrorCode::ok;
   for (const std::string_view joiner : parts_of(*request.joining, ',')) {
-    if (const ErrorCode err = add(membership, joiner); err != ErrorCode::ok) return err;
+    if (const ErrorCode err = add(membership, joiner, needs_client_port); err != ErrorCode::ok) return err;
   }
   return ErrorCode::ok;
 }

@@ -67,6 +67,19 @@ TEST_CASE("servers join and leave, and the version is the transaction's zxid") {
   CHECK(leaving("3,9") == ErrorCode::ok);  // who is not there has left
 }
 
+TEST_CASE("a member needs no client port if no member has a plaintext port") {
+  const std::string others = "server.1=a:1:2:participant\nserver.2=b:1:2:participant\n";
+  const Membership secure = parse_membership(others + "server.3=c:1:2;;2281\n").value();
+  const ReconfigRequest request{"server.3=c:1:2,server.4=d:1:2:observer", std::nullopt, std::nullopt, -1};
+  const ReconfigPlan plan = plan_membership(secure, request, false, kZxid);
+  REQUIRE(plan.err == ErrorCode::ok);
+  CHECK_FALSE(plan.membership.members.at(ServerId{3}).secure_client);
+  CHECK(plan.membership.members.at(ServerId{4}).observer);
+
+  const Membership mixed = parse_membership(others + "server.3=c:1:2;2181\n").value();
+  CHECK(plan_membership(mixed, request, false, kZxid).err == ErrorCode::bad_arguments);
+}
+
 TEST_CASE("all members are replaced at once, with groups if they have any") {
   CHECK(members("server.5=127.0.0.1:1:2;3,server.6=127.0.0.1:4:5;6") == ErrorCode::ok);
   CHECK(members("server.5=127.0.0.1:1:2;3\nserver.6=127.0.0.1:4:5;6\ngroup.1=5:6\nweight.5=2\n") ==
