@@ -21,8 +21,9 @@ namespace {
 constexpr uint64_t kSeededBase = 1;
 
 // dataDir is the home directory of the packages' user, where tools such as rclone create hidden files.
+// install.sh and editors keep the previous myid as myid.~1~ or myid~.
 bool is_beside_the_data(const std::string& name) {
-  return name.starts_with('.') || name == "myid" || name == "lost+found" || name == "conf" ||
+  return name.starts_with('.') || name.starts_with("myid") || name == "lost+found" || name == "conf" ||
          name == "zookeeper_server.pid" || name == etcd_entry::kEntryName || name == "fixtures" ||
          name.starts_with("zoo.cfg") || name.starts_with("zookeeper_audit.log") ||
          name.starts_with(kAsidePrefix) || name.starts_with("version-2.imported");
