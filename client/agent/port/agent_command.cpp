@@ -12,6 +12,8 @@
 #include <cctype>
 #include <cstdlib>
 #include <cstring>
+#include <optional>
+#include <vector>
 
 #include "client/agent/port/agent.h"
 #include "client/recipes/json_limits.h"
@@ -51,17 +53,18 @@ Status read_listener(const shell::Arguments& arguments, AgentOptions& options) {
       options.address);
 }
 
-// The address from which this host reaches a server. Connecting a UDP socket sends nothing.
-std::optional<std::string> address_toward(const client::HostPort& server) {
+// The addresses from which this host reaches a server. Connecting a UDP socket sends nothing.
+std::vector<ip::address> addresses_toward(const client::HostPort& server) {
   boost::asio::io_context io;
   boost::system::error_code error;
+  std::vector<ip::address> addresses;
   for (const auto& found : ip::udp::resolver(io).resolve(server.host, std::to_string(server.port), error)) {
     ip::udp::socket socket(io);
     socket.connect(found.endpoint(), error);
     const ip::address local = error ? ip::address() : socket.local_endpoint(error).address();
-    if (!local.is_unspecified() && !local.is_loopback()) return local.to_string();
+    if (!local.is_unspecified()) addresses.push_back(local);
   }
-  return std::nullopt;
+  return addresses;
 }
 
 std::string first_interface_address() {
@@ -80,6 +83,23 @@ std::string first_interface_address() {
   return found;
 }
 
+// IPv4 comes first, as in Consul: a consumer that asks DNS for an A record would otherwise find nothing.
+std::string default_node_address(const client::HostPort& server) {
+  std::optional<std::string> v6;
+  bool is_local_v4 = false;
+  for (const ip::address& address : addresses_toward(server)) {
+    if (address.is_loopback()) {
+      is_local_v4 = is_local_v4 || address.is_v4();
+    } else if (address.is_v4()) {
+      return address.to_string();
+    } else if (!v6) {
+      v6 = address.to_string();
+    }
+  }
+  const std::string v4 = first_interface_address();
+  return is_local_v4 && v4 != "127.0.0.1" ? v4 : v6.value_or(v4);
+}
+
 Status read_node(const shell::Arguments& arguments, AgentOptions& options) {
   std::array<char, 256> host_name{};
   ::gethostname(host_name.data(), host_name.size() - 1);
@@ -87,9 +107,8 @@ Status read_node(const shell::Arguments& arguments, AgentOptions& options) {
   node.name = arguments.text("--node", host_name.data());
   node.datacenter = to_lower(arguments.text("--datacenter", "dc1"));
   node.version = PADDOCK_VERSION;
-  node.address = arguments.has("--advertise")
-                     ? arguments.text("--advertise")
-                     : address_toward(options.servers.hosts.front()).value_or(first_interface_address());
+  node.address = arguments.has("--advertise") ? arguments.text("--advertise")
+                                              : default_node_address(options.servers.hosts.front());
   const auto is_name = [](const std::string& text) {
     return !text.empty() && text.size() < 256 && std::all_of(text.begin(), text.end(), [](unsigned char c) {
       return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_';
