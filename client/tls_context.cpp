@@ -6,8 +6,22 @@
 
 #include "client/openssl_exit.h"
 #include "protocol/certs/context_keys.h"
+#include "protocol/certs/java_trust.h"
 
 namespace paddock::client {
+namespace {
+
+int accept_address_as_common_name(int is_valid, X509_STORE_CTX* context) {
+  if (is_valid != 0 || X509_STORE_CTX_get_error(context) != X509_V_ERR_IP_ADDRESS_MISMATCH) return is_valid;
+  char* const address = X509_VERIFY_PARAM_get1_ip_asc(X509_STORE_CTX_get0_param(context));
+  const bool matches =
+      address != nullptr && certs::has_address_as_common_name(X509_STORE_CTX_get0_cert(context), address);
+  OPENSSL_free(address);
+  if (matches) X509_STORE_CTX_set_error(context, X509_V_OK);
+  return matches ? 1 : 0;
+}
+
+}  // namespace
 
 Result<TlsContext> make_tls_context(const TlsOptions& options) {
   keep_openssl_during_exit();
@@ -36,6 +50,7 @@ void expect_server(SSL* connection, const std::string& host, bool verify_host) {
     X509_VERIFY_PARAM_set1_host(wanted, host.c_str(), 0);
   } else {
     X509_VERIFY_PARAM_set1_ip_asc(wanted, host.c_str());
+    SSL_set_verify(connection, SSL_get_verify_mode(connection), accept_address_as_common_name);
   }
 }
 

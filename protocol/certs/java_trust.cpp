@@ -1,5 +1,6 @@
 #include "protocol/certs/java_trust.h"
 
+#include <arpa/inet.h>
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
@@ -259,6 +260,29 @@ int apply_objections(int is_valid, X509_STORE_CTX* context) {
   return 0;
 }
 
+// --- Names
+
+// An extension that cannot be read may name one.
+bool has_alternative_host(const X509* certificate) {
+  if (X509_get_ext_by_NID(certificate, NID_subject_alt_name, -1) < 0) return false;
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
+      GENERAL_NAMES_free);
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const int type = sk_GENERAL_NAME_value(names.get(), i)->type;
+    if (type == GEN_DNS || type == GEN_IPADD) return true;
+  }
+  return names == nullptr;
+}
+
+// Empty if the text is no IP address.
+std::string address_bytes(const std::string& text) {
+  std::string bytes(sizeof(in6_addr), '\0');
+  if (text.find('\0') != std::string::npos) return {};
+  if (::inet_pton(AF_INET, text.c_str(), bytes.data()) == 1) return bytes.substr(0, sizeof(in_addr));
+  return ::inet_pton(AF_INET6, text.c_str(), bytes.data()) == 1 ? bytes : std::string();
+}
+
 using SecurityCallback = int (*)(const SSL*, const SSL_CTX*, int, int, int, void*, void*);
 
 SecurityCallback usual_security() {
@@ -289,6 +313,10 @@ void trust_as_java(SSL_CTX* context) {
   SSL_CTX_set_cert_verify_callback(context, verify, nullptr);
 }
 
+bool verify_as_java(X509_STORE_CTX* context) {
+  return verify(context, nullptr) == 1;
+}
+
 void refuse_as_java(SSL_CTX* context) {
   X509_STORE_set_verify_cb(SSL_CTX_get_cert_store(context), apply_objections);
   X509_VERIFY_PARAM* const parameters = SSL_CTX_get0_param(context);
@@ -298,6 +326,27 @@ void refuse_as_java(SSL_CTX* context) {
 
 bool may_issue_in_java(X509* certificate) {
   return may_issue_as_trusted(certificate) && !has_unusual_curve(certificate);
+}
+
+std::string last_common_name(const X509* certificate) {
+  const X509_NAME* const name = X509_get_subject_name(certificate);
+  for (int i = X509_NAME_entry_count(name) - 1; i >= 0; --i) {
+    const X509_NAME_ENTRY* const entry = X509_NAME_get_entry(name, i);
+    if (OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry)) != NID_commonName) continue;
+    unsigned char* utf8 = nullptr;
+    const int length = ASN1_STRING_to_UTF8(&utf8, X509_NAME_ENTRY_get_data(entry));
+    if (length < 0) return {};
+    std::string text(reinterpret_cast<const char*>(utf8), static_cast<size_t>(length));
+    OPENSSL_free(utf8);
+    return text;
+  }
+  return {};
+}
+
+bool has_address_as_common_name(const X509* certificate, const std::string& address) {
+  if (certificate == nullptr || has_alternative_host(certificate)) return false;
+  const std::string bytes = address_bytes(address);
+  return !bytes.empty() && bytes == address_bytes(last_common_name(certificate));
 }
 
 std::string indulgence_of(const SSL* connection) {

@@ -26,6 +26,9 @@ void allow_keys_as_java(SSL_CTX* context);
 // not only places to look for them.
 void trust_as_java(SSL_CTX* context);
 
+// The judgment of trust_as_java(), for a caller that sets a verification callback of its own.
+bool verify_as_java(X509_STORE_CTX* context);
+
 // Also refuses what OpenSSL accepts and Java does not: a client's key that may not sign, a trusted issuer for
 // which may_issue_in_java() is false, an unusual curve, and a chain without the policy that it demands. A
 // certificate that is itself trusted is exempt. This takes the verification callback of the context's store.
@@ -33,6 +36,13 @@ void refuse_as_java(SSL_CTX* context);
 
 // Whether Java accepts this certificate of a trust store as the issuer of others.
 bool may_issue_in_java(X509* certificate);
+
+// The most specific common name of the subject, in UTF-8; empty if there is none.
+std::string last_common_name(const X509* certificate);
+
+// Whether that common name is this IP address, and no subjectAltName has a host name or an address.
+// ZooKeeper accepts such a certificate for the address; OpenSSL and Go do not.
+bool has_address_as_common_name(const X509* certificate, const std::string& address);
 
 // Why OpenSSL alone would not have trusted the peer of this connection; empty: it would, or nobody did.
 std::string indulgence_of(const SSL* connection);

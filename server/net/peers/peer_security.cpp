@@ -3,14 +3,24 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/certs/java_trust.h"
+
 namespace paddock::net {
 namespace {
 
 bool names_one_of(const std::vector<PeerAddress>& addresses, const PeerProof& proof,
                   const PeerSecurityOptions& options) {
   return std::any_of(addresses.begin(), addresses.end(), [&](const PeerAddress& each) {
-    return proof.names(each.host) || (options.accepts_go_names && proof.names_as_go(each.host));
+    if (proof.names(each.host)) return true;
+    return options.accepts_go_names ? proof.names_as_go(each.host)
+                                    : certs::has_address_as_common_name(proof.certificate.get(), each.host);
   });
+}
+
+bool names_own_address(const PeerProof& proof, const PeerSecurityOptions& options) {
+  return proof.names_address() ||
+         (!options.accepts_go_names &&
+          certs::has_address_as_common_name(proof.certificate.get(), proof.address.to_string()));
 }
 
 std::string hosts_of(const std::vector<PeerAddress>& addresses) {
@@ -46,7 +56,7 @@ void PeerSecurity::set_members(const std::map<ServerId, std::vector<PeerAddress>
 Status PeerSecurity::verify_dialled(const std::vector<PeerAddress>& addresses, const PeerProof& proof) const {
   const bool is_resolved = std::ranges::all_of(addresses, [](const auto& each) { return each.pinned.empty(); });
   if (!options_.checks_names || names_one_of(addresses, proof, options_) ||
-      (is_resolved && proof.names_address()))
+      (is_resolved && names_own_address(proof, options_)))
     return ok_status();
   return make_fault("it presented {}, which is not for {}; see ssl.quorum.hostnameVerification", proof.text(),
                     hosts_of(addresses));
@@ -56,7 +66,7 @@ Status PeerSecurity::verify_caller(ServerId claimed, const PeerProof& proof) {
   const auto* const hosts = members_->find(claimed);
   if (!options_.checks_callers || !proof.certificate || hosts == nullptr) return ok_status();
   if (names_one_of(*hosts, proof, options_)) return ok_status();
-  if (proof.names_address()) {
+  if (names_own_address(proof, options_)) {
     if (members_->have(claimed, proof.address)) return ok_status();
     members_->look_up(claimed);
   }

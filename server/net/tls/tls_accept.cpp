@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "protocol/certs/java_trust.h"
 #include "server/net/peer_text.h"
 #include "server/net/tls/subject_name.h"
 
@@ -130,28 +131,13 @@ Result<DetachedStream> with_checked_address(TlsContexts& tls, DetachedStream str
                                             const std::string& address) {
   const certs::CertificatePtr certificate = stream.tls()->peer_certificate();
   if (certificate && tls.options().check_client_address &&
-      X509_check_ip_asc(certificate.get(), address.c_str(), 0) != 1) {
+      X509_check_ip_asc(certificate.get(), address.c_str(), 0) != 1 &&
+      !certs::has_address_as_common_name(certificate.get(), address)) {
     stream.close_gently();
     return make_fault("its certificate is not for its address");
   }
   tls.note_indulgence(*stream.tls(), address);
   return stream;
-}
-
-// The last one is the most specific.
-std::string last_common_name(const X509* certificate) {
-  const X509_NAME* const name = X509_get_subject_name(certificate);
-  for (int i = X509_NAME_entry_count(name) - 1; i >= 0; --i) {
-    const X509_NAME_ENTRY* const entry = X509_NAME_get_entry(name, i);
-    if (OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry)) != NID_commonName) continue;
-    unsigned char* utf8 = nullptr;
-    const int length = ASN1_STRING_to_UTF8(&utf8, X509_NAME_ENTRY_get_data(entry));
-    if (length < 0) return {};
-    std::string text(reinterpret_cast<const char*>(utf8), static_cast<size_t>(length));
-    OPENSSL_free(utf8);
-    return text;
-  }
-  return {};
 }
 
 AcceptedStream attach_accepted(asio::io_context& io, DetachedStream stream) {
@@ -161,7 +147,7 @@ AcceptedStream attach_accepted(asio::io_context& io, DetachedStream stream) {
   accepted.protocol = tls->protocol();
   if (const certs::CertificatePtr certificate = tls->peer_certificate()) {
     accepted.subject = subject_name(certificate.get());
-    accepted.common_name = last_common_name(certificate.get());
+    accepted.common_name = certs::last_common_name(certificate.get());
   }
   return accepted;
 }
