@@ -408,6 +408,7 @@ constexpr auto kKeys = std::to_array<KnownKey>({
 
 // Groups with names of an operator's choice, or of a Java class's.
 constexpr auto kFreeGroups = std::to_array<std::string_view>({
+    "X509AuthenticationProvider.superUser.",
     "admin.",
     "authProvider.",
     "jmx.log4j.",

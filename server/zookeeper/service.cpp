@@ -260,8 +260,12 @@ void Service::client_connected(ConnectionId connection, std::string_view address
 }
 
 void Service::client_certified(ConnectionId connection, std::string_view subject) {
-  if (ClientConnection* found = impl_->clients.find(connection))
-    add_identities(*found, znode::certificate_identities(subject, impl_->state.options()));
+  ClientConnection* const found = impl_->clients.find(connection);
+  if (found == nullptr) return;
+  znode::Identities proved = znode::certificate_identities(subject, impl_->state.options());
+  if (impl_->options.access.super_subjects.contains(subject) && proved.back().scheme != "super")
+    proved.push_back({"super", std::string(subject)});
+  add_identities(*found, proved);
 }
 
 bool Service::client_frame(ConnectionId connection, std::string_view frame, Now now) {
@@ -435,6 +439,25 @@ void Service::set_disk_space(std::optional<uint64_t> free_bytes, int64_t garbage
   impl_->growth.set_disk_space(free_bytes, garbage_bytes);
 }
 
+namespace {
+
+// A connection keeps its identities, so a client must reconnect to gain or lose the super user's.
+void close_if_role_changes(ClientTable& clients, const AccessOptions& before, const AccessOptions& after) {
+  const auto changes = [&](const znode::Identity& identity) {
+    return identity.scheme == "x509" &&
+           before.super_subjects.contains(identity.id) != after.super_subjects.contains(identity.id);
+  };
+  std::vector<ConnectionId> affected;
+  clients.for_each([&](const ClientConnection& connection) {
+    if (std::ranges::any_of(*connection.identities, changes)) affected.push_back(connection.id);
+  });
+  for (const ConnectionId id : affected) {
+    if (ClientConnection* const connection = clients.find_open(id)) clients.close(*connection);
+  }
+}
+
+}  // namespace
+
 void Service::adjust(const Options& options, Now now) {
   Options& own = impl_->options;
   own.limits = options.limits;
@@ -444,6 +467,8 @@ void Service::adjust(const Options& options, Now now) {
   own.min_session_timeout_ms = options.min_session_timeout_ms;
   own.max_session_timeout_ms = options.max_session_timeout_ms;
   if (own.access.sasl && options.access.sasl) own.access.sasl->passwords = options.access.sasl->passwords;
+  close_if_role_changes(impl_->clients, own.access, options.access);
+  own.access.super_subjects = options.access.super_subjects;
   impl_->authentication.adjust();
   impl_->handshake.adjust(now.monotonic);
 }

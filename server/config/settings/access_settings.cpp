@@ -107,6 +107,10 @@ Result<zookeeper::AccessOptions> access_options(const config::Config& config, bo
   if (!sasl) return sasl.fault();
   options.sasl = std::move(*sasl);
   options.ensemble = ensemble_options(config);
+  for (const auto& [key, property] : config.properties) {
+    if (key.starts_with("X509AuthenticationProvider.superUser.") && !property.value.empty())
+      options.super_subjects.insert(property.value);
+  }
   options.trusts_root_acl = config.flag("paddock.admin.trustRootAcl", false);
   options.eager_acl_check = config.flag("enableEagerACLCheck", false) && !config.is_standalone();
   options.required_schemes = required_schemes(config);

@@ -168,7 +168,7 @@ class SecurityChecks {
     }
     const auto& tls = settings_.clients.tls;
     if (!tls || tls->peer_certificate == net::TlsOptions::PeerCertificate::ignored)
-      report({"X509AuthenticationProvider.superUser"},
+      report(keys_with("X509AuthenticationProvider.superUser"),
              "because no ZooKeeper client is asked for a certificate");
   }
 

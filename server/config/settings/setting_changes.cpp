@@ -69,7 +69,8 @@ std::map<std::string, std::string> values_of(const config::Config& config) {
 }  // namespace
 
 bool is_adjustable(std::string_view key) {
-  return std::ranges::binary_search(kAdjustable, key);
+  return std::ranges::binary_search(kAdjustable, key) ||
+         key.starts_with("X509AuthenticationProvider.superUser.");
 }
 
 void adopt_adjustable(config::Config& running, const config::Config& wanted) {
