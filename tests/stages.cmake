@@ -26,6 +26,8 @@ paddock_stage(long
   memory_returns response_memory refusals_short run_as_root tree_import
   # Other programs as the reference
   apache_settings tls_trust tls_differential_short interop_session_timeouts interop_together_3.10.0 interop_fetch_3.10.0
+  # Access control
+  revoked_certificates
   # etcd's and Consul's APIs
   etcd_members etcd_replaced_members etcd_memory etcd_differential_grpc etcd_linearizable_killed
   agent_locks agent_stale_reads agent_dead_hosts agent_dead_servers agent_healthy_hosts

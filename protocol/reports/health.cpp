@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "protocol/base/text.h"
+#include "protocol/reports/access_findings.h"
 #include "protocol/reports/links.h"
 #include "protocol/reports/replica_comparison.h"
 #include "protocol/reports/voters.h"
@@ -390,6 +391,7 @@ void check_one(const ServerReport& report, const ServerFindings& out) {
   check_certificates(report, out);
   if (report.scrub) check_storage(*report.scrub, out);
   check_ports(report.ports, out);
+  for (const Finding& f : access_findings(report)) out.add(f.what, f.severity, f.note, f.text, f.remedy);
   check_load(report, out);
   check_history(report, out);
   check_etcd(report, out);
@@ -786,6 +788,9 @@ std::string_view name_of(Condition condition) {
                                                                   "low_disk",
                                                                   "low_memory",
                                                                   "certificate_expiry",
+                                                                  "revocations_unusable",
+                                                                  "revocations_differ",
+                                                                  "services_hidden",
                                                                   "storage_corrupt",
                                                                   "storage_repaired",
                                                                   "port_down",
@@ -868,6 +873,8 @@ std::vector<Finding> check_ensemble(const Reports& received, const std::optional
     check_one(reports[i], out);
     check_max_buffer(reports[i], reports, out);
     check_loopback(reports[i], reports, out);
+    for (const Finding& f : compare_revocations(reports[i], reports))
+      out.add(f.what, f.severity, f.note, f.text, f.remedy);
     if (membership) check_votes(reports[i], *membership, out);
     if (is_comparable(reports[i])) compare(reports[i], baseline, reports.size(), out);
   }

@@ -19,6 +19,8 @@ constexpr std::string_view kPeerPortsLine = "Etcd keys open to: peer ports";
 constexpr std::string_view kProbeLine = "Peer probe: ";
 constexpr std::string_view kProcessLine = "Peer process: ";
 constexpr std::string_view kLoopbackLine = "Peer ports on loopback: ";
+constexpr std::string_view kRevocationsLine = "Revoked certificates: ";
+constexpr std::string_view kHiddenServicesLine = "Hidden services: ";
 constexpr std::array<std::string_view, 4> kProbeResults = {"unknown", "open", "closed", "failed"};
 constexpr size_t kMaxFieldBytes = 256;
 constexpr size_t kMaxSentenceBytes = 512;
@@ -77,6 +79,25 @@ void parse_peer_line(std::string_view line, PortsReport& report) {
   }
 }
 
+void append_access_lines(const PortsReport& report, std::string& text) {
+  if (const auto& list = report.revocations) {
+    append_fields(
+        text, kRevocationsLine,
+        {list->checksum, std::to_string(list->subjects), list->problem, std::to_string(list->latest)},
+        kMaxSentenceBytes);
+  }
+  if (!report.hidden_services.empty()) append_fields(text, kHiddenServicesLine, {report.hidden_services});
+}
+
+void parse_access_line(std::string_view line, PortsReport& report) {
+  if (const auto list = fields_after(kRevocationsLine, line); list.size() >= 4) {
+    report.revocations = RevocationReport{list[0], parse_number(list[1]).value_or(0), list[2],
+                                          parse_number(list[3]).value_or(0)};
+  } else if (const auto path = fields_after(kHiddenServicesLine, line); !path.empty()) {
+    report.hidden_services = path[0];
+  }
+}
+
 }  // namespace
 
 std::vector<CertificateReport> most_urgent_certificates(std::vector<CertificateReport> all) {
@@ -112,6 +133,7 @@ std::string ports_text(const PortsReport& report) {
   if (report.etcd_key_routes.local_backups) text.append(kLocalBackupsLine).push_back('\n');
   if (report.etcd_key_routes.peer_ports) text.append(kPeerPortsLine).push_back('\n');
   append_peer_lines(report, text);
+  append_access_lines(report, text);
   return text;
 }
 
@@ -128,6 +150,7 @@ PortsReport parse_ports(std::string_view text) {
     if (line == kLocalBackupsLine) report.etcd_key_routes.local_backups = true;
     if (line == kPeerPortsLine) report.etcd_key_routes.peer_ports = true;
     parse_peer_line(line, report);
+    parse_access_line(line, report);
   }
   return report;
 }

@@ -86,6 +86,14 @@ struct LoopbackReport {
   std::string remedy{};
 };
 
+// The revocation list in force (server/net/tls/revocation_list.h).
+struct RevocationReport {
+  std::string checksum{};
+  int64_t subjects = 0;
+  std::string problem{};  // why the file is unusable; empty: it is in force
+  int64_t latest = 0;     // the latest time in the list
+};
+
 struct PortsReport {
   std::vector<PortReport> list{};
   // Each store lists the certificate that expires first, and up to seven more that expire soon.
@@ -94,6 +102,8 @@ struct PortsReport {
   std::vector<ProbeReport> probes{};
   std::optional<PeerProcess> process{};
   std::optional<LoopbackReport> loopback{};
+  std::optional<RevocationReport> revocations{};  // nothing: no TLS port, or an earlier release
+  std::string hidden_services{};  // the base path of the discovery ports, if their clients may not read it
 };
 
 // Selects PortsReport::certificates from all that a server has loaded, the most urgent first.

@@ -36,6 +36,7 @@
 #include "server/main/host.h"
 #include "server/main/memory_trimmer.h"
 #include "server/main/reload.h"
+#include "server/main/revocation_file.h"
 #include "server/main/startup/disk_budget.h"
 #include "server/main/startup/disk_wait.h"
 #include "server/main/startup/recorded_id.h"
@@ -311,6 +312,8 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   log_start(configured);
   boost::asio::io_context io(1);
   net::PortReservation ports(io);
+  RevocationFile revocations(io, configured);
+  if (auto opened = revocations.open(); !opened) refuse(kBadInvocation, opened.fault(), audit);
   check_before_start(configured, ports, audit);
   if (configured.quorum) warn_of_changed_id(configured);
   Settings settings = fit_to_disk(configured);
@@ -438,6 +441,7 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
     hangups.async_wait([&](const boost::system::error_code& error, int) {
       if (error) return;
       if (is_at_terminal && !at_terminal()) return loop.drain();
+      revocations.look();
       reload.begin();
       await_hangup();
     });

@@ -10,9 +10,25 @@
 #include "server/logging/logger.h"
 #include "server/net/address_watch.h"
 #include "server/net/tls/certificate_registry.h"
+#include "server/net/tls/revocation_registry.h"
 #include "server/system/clock.h"
+#include "znode/acls/acl.h"
 
 namespace paddock {
+namespace {
+
+bool has_tls_port(const std::vector<reports::PortReport>& ports) {
+  return std::ranges::any_of(ports, [](const reports::PortReport& port) { return port.tls != "off"; });
+}
+
+bool are_services_hidden(const discovery::DiscoveryOptions& options, const znode::State& state) {
+  if (!options.is_enabled()) return false;
+  const znode::NodeIndex base = state.tree().find(options.base_path);
+  return base != znode::kNoNode && !znode::allows(state.acls().list(state.tree().content(base).acl),
+                                                  client::kPermRead, znode::kNobody, state.options());
+}
+
+}  // namespace
 
 const PortStatus::HttpPortState* PortStatus::http_state(std::string_view name) const {
   if (name == "admin") return &admin_port;
@@ -79,8 +95,16 @@ reports::PortsReport PortStatus::report() const {
   std::vector<reports::CertificateReport> certificates;
   for (net::CertificateEnd& end : net::loaded_certificates())
     certificates.push_back({std::move(end.setting), std::move(end.subject), end.seconds});
-  return {list(), reports::most_urgent_certificates(std::move(certificates)),
-          open_etcd_key_routes(parts_.settings, parts_.replica.state())};
+  reports::PortsReport report{list(), reports::most_urgent_certificates(std::move(certificates)),
+                              open_etcd_key_routes(parts_.settings, parts_.replica.state())};
+  if (has_tls_port(report.list)) {
+    const net::RevocationStatus status = net::revocation_status();
+    report.revocations = reports::RevocationReport{status.checksum, static_cast<int64_t>(status.subjects),
+                                                   status.problem, status.latest};
+  }
+  if (are_services_hidden(parts_.settings.discovery, parts_.replica.state()))
+    report.hidden_services = parts_.settings.discovery.base_path;
+  return report;
 }
 
 void PortStatus::add_metrics(std::vector<admin::Metric>& to) const {
@@ -101,6 +125,11 @@ void PortStatus::add_metrics(std::vector<admin::Metric>& to) const {
     to.push_back({"paddock_certificate_days", static_cast<double>(end.seconds) / kDay, Kind::gauge,
                   label("store", end.setting) + "," + label("subject", end.subject)});
   }
+  if (!has_tls_port(ports)) return;
+  const net::RevocationStatus revocations = net::revocation_status();
+  to.push_back({"paddock_revoked_subjects", static_cast<int64_t>(revocations.subjects)});
+  to.push_back({"paddock_revoked_handshakes_total", revocations.refused_handshakes, Kind::counter});
+  to.push_back({"paddock_revoked_connections_total", revocations.closed_connections, Kind::counter});
 }
 
 void PortStatus::log_address_changes() {

@@ -11,6 +11,7 @@
 #include "protocol/reports/health.h"
 #include "server/config/settings/port_list.h"
 #include "server/main/ensemble/loopback_check.h"
+#include "server/main/revocation_file.h"
 #include "server/net/listener.h"
 #include "server/net/port_reservation.h"
 #include "server/net/tls/tls_context.h"
@@ -109,7 +110,9 @@ Result<std::string> check_ports(const Settings& settings) {
     const bool is_urgent = certificate.seconds_left < reports::kCertificateWarningSeconds;
     (is_urgent ? advice : lines) += certificate_line(certificate);
   }
-  return advice + lines;
+  const auto revocations = check_revocation_file(settings);
+  if (!revocations) return revocations.fault();
+  return advice + lines + *revocations;
 }
 
 }  // namespace paddock

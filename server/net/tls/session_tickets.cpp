@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "protocol/certs/openssl_handles.h"
+#include "server/net/tls/revocation_registry.h"
 
 namespace paddock::net {
 namespace {
@@ -125,6 +126,8 @@ SSL_TICKET_RETURN judge_ticket(SSL* ssl, SSL_SESSION* session, const unsigned ch
   const bool decrypted = status == SSL_TICKET_SUCCESS || status == SSL_TICKET_SUCCESS_RENEW;
   if (!decrypted || ticket_keys_of(ssl).now() >= resumable_until(session).value_or(0))
     return SSL_TICKET_RETURN_IGNORE_RENEW;
+  // The full handshake then tells the client why it is refused.
+  if (is_revoked(SSL_SESSION_get0_peer(session))) return SSL_TICKET_RETURN_IGNORE_RENEW;
   // TLS 1.3 clients use a ticket once.
   return SSL_version(ssl) >= TLS1_3_VERSION ? SSL_TICKET_RETURN_USE_RENEW : SSL_TICKET_RETURN_USE;
 }

@@ -110,6 +110,7 @@ int SocketBio::send_batch(const char* record, size_t size) {
 }
 
 long SocketBio::control(BIO* bio, int command, long /*number*/, void* /*pointer*/) {
+  if (command == BIO_C_GET_FD) return static_cast<SocketBio*>(BIO_get_data(bio))->socket_;
   if (command == BIO_CTRL_EOF) return static_cast<SocketBio*>(BIO_get_data(bio))->has_ended_ ? 1 : 0;
   return command == BIO_CTRL_FLUSH ? 1 : 0;
 }

@@ -14,6 +14,7 @@ struct Advice {
 
 // The first that fits. An alert is what the peer says; the rest was found here.
 constexpr Advice kAdvice[] = {
+    {"alert certificate revoked", "the file revoked-certificates there"},
     {"certificate verify failed", "ssl.quorum.trustStore here and ssl.quorum.keyStore there"},
     {"did not return a certificate", "ssl.quorum.keyStore there and ssl.quorum.clientAuth here"},
     {"unsupported protocol", "ssl.quorum.enabledProtocols on both servers"},

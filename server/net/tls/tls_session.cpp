@@ -8,11 +8,16 @@
 
 #include "protocol/base/check.h"
 #include "protocol/certs/java_trust.h"
+#include "server/net/tls/revocation_registry.h"
 
 namespace paddock::net {
 namespace {
 
 namespace error_of = boost::asio::error;
+
+std::string revocation_reason(const SSL* ssl) {
+  return "the certificate of " + revoked_subject_of(ssl) + " is revoked by the file revoked-certificates";
+}
 
 // What verification found wrong tells more than "certificate verify failed".
 std::string reason_of(const SSL* ssl, int saved_errno) {
@@ -24,6 +29,7 @@ std::string reason_of(const SSL* ssl, int saved_errno) {
   }
   std::string reason =
       ERR_peek_error() == 0 && saved_errno != 0 ? std::strerror(saved_errno) : certs::take_openssl_reason();
+  if (!revoked_subject_of(ssl).empty()) return revocation_reason(ssl);
   if (verified != X509_V_OK) reason += std::string(": ") + X509_verify_cert_error_string(verified);
   return reason;
 }
@@ -85,6 +91,13 @@ void TlsSession::shake_hands(boost::system::error_code& error) {
   const int result = SSL_do_handshake(ssl_.get());
   if (result != 1) {
     blocked(result, read_awaits_, error);
+    return;
+  }
+  const auto socket = static_cast<int>(BIO_get_fd(SSL_get_rbio(ssl_.get()), nullptr));
+  if (!register_connection(ssl_.get(), socket)) {
+    broken_ = true;
+    reason_ = revocation_reason(ssl_.get());
+    error = error_of::connection_aborted;
     return;
   }
   read_awaits_ = Awaits::nothing;

@@ -11,6 +11,7 @@
 #include "protocol/certs/java_trust.h"
 #include "protocol/certs/store_entries.h"
 #include "server/net/tls/go_trust.h"
+#include "server/net/tls/revocation_registry.h"
 #include "server/net/tls/subject_name.h"
 
 namespace paddock::net {
@@ -36,6 +37,23 @@ std::string trust_store_setting(const TlsOptions& options) {
 
 bool verifies_certificates(const TlsOptions& options) {
   return options.is_for_peers || options.peer_certificate != TlsOptions::PeerCertificate::ignored;
+}
+
+bool verify_as_openssl(X509_STORE_CTX* context) {
+  return X509_verify_cert(context) == 1;
+}
+
+bool verify_nothing(X509_STORE_CTX* /*context*/) {
+  return true;
+}
+
+// The revocation list comes last, so that only a genuine certificate is reported as revoked.
+template <bool (*Verify)(X509_STORE_CTX*)>
+void verify_with(SSL_CTX* context) {
+  const auto callback = [](X509_STORE_CTX* verification, void* /*argument*/) {
+    return Verify(verification) && verify_not_revoked(verification) ? 1 : 0;
+  };
+  SSL_CTX_set_cert_verify_callback(context, callback, nullptr);
 }
 
 // --- Without a trust store
@@ -153,14 +171,14 @@ std::string legacy_rules_line(const TlsOptions& options) {
 
 Status set_trust(SSL_CTX* context, const TlsOptions& options, std::vector<std::string>& notices) {
   if (options.trusts_anyone) {
-    SSL_CTX_set_cert_verify_callback(
-        context, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+    verify_with<verify_nothing>(context);
     return ok_status();
   }
+  verify_with<verify_as_openssl>(context);
   if (options.ignores_key_usage && !options.strict) check_purposes_as_go(context);
   if (!options.ignores_key_usage && !options.has_legacy_rules) certs::refuse_as_java(context);
   if (options.trusted.location.empty()) return trust_without_store(context, options, notices);
-  if (!options.strict) certs::trust_as_java(context);
+  if (!options.strict) verify_with<certs::verify_as_java>(context);
   return trust_store(context, options, notices);
 }
 
