@@ -1,8 +1,10 @@
 #include "client/shell/connection_diagnosis.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <deque>
@@ -21,6 +23,18 @@ namespace {
 
 constexpr int64_t kLongestDiagnosisMs = 2000;
 constexpr size_t kMaxProbeResponse = 16 << 10;
+
+// install.sh puts it on each server of an ensemble from `paddock init`.
+constexpr const char* kServerProfile = "/etc/paddock/admin.profile";
+
+bool may_mean_secure_server(const HostPort& server) {
+  std::array<char, 256> own_name{};
+  ::gethostname(own_name.data(), own_name.size() - 1);
+  const std::string& host = server.host;
+  const bool is_local =
+      host == "127.0.0.1" || host == "::1" || host == "localhost" || host == own_name.data();
+  return is_local && server.port == kDefaultPort && ::access(kServerProfile, F_OK) == 0;
+}
 
 // One request on a connection of its own. It is read until the server closes the connection.
 class PortProbe {
@@ -156,6 +170,11 @@ class PortDiagnosis {
   std::string outage_text() const {
     if (server_.host.find_first_of("; ") != std::string::npos)
       return "is not a host; separate servers with commas";
+    if (same_.failed_with("Connection refused") && may_mean_secure_server(server_))
+      return fmt::format(
+          "is not listening. This host has a secure server; to use it, run as root: paddock "
+          "--profile {} COMMAND",
+          kServerProfile);
     if (same_.failed_with("Connection refused"))
       return "is not listening. Start the server, or name another: paddock --server HOST:PORT";
     if (same_.failed_with(kNameLookupPending))
@@ -178,6 +197,9 @@ class PortDiagnosis {
   std::string handshake_text() const {
     if (same_.failed_with("certificate required"))
       return fmt::format("requires a client certificate: {}. Add --cert FILE", same_.error());
+    if (same_.failed_with("alert certificate revoked"))
+      return fmt::format("has revoked the client certificate: {}. Ask the administrator for a new one",
+                         same_.error());
     if (same_.failed_with("alert unknown ca"))
       return fmt::format(
           "does not trust the client certificate: {}. Use a --cert from a CA in its ssl.trustStore",

@@ -44,6 +44,19 @@ bool are_all_among(const std::vector<HostPort>& servers, const std::vector<HostP
   });
 }
 
+// The address in `known` that somebody probably meant who wrote only its host, and so got the default port.
+std::optional<HostPort> meant_without_port(const std::vector<HostPort>& servers,
+                                           const std::vector<HostPort>& known) {
+  for (const HostPort& server : servers) {
+    if (server.port != kDefaultPort || std::ranges::count(known, server) > 0) continue;
+    const auto found = std::ranges::find_if(known, [&](const HostPort& other) {
+      return other.port != kDefaultPort && to_lower(other.host) == to_lower(server.host);
+    });
+    if (found != known.end()) return *found;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 ProfileScope::ProfileScope(cli::Profile profile, cli::Arguments options)
@@ -55,7 +68,6 @@ ProfileScope::ProfileScope(cli::Profile profile, cli::Arguments options)
                  ->hosts) {
   timeout_ms_ = std::min(
       kWordTimeoutMs, cli::FlagReader(options_).duration_ms("--connect-timeout", kWordTimeoutMs, {1000, 1}));
-  options_.remove("--server");
   options_.set("--profile", "none");
 }
 
@@ -63,7 +75,10 @@ Result<cli::Target> ProfileScope::initial_target(const std::vector<HostPort>& se
   if ((!own_ && !profile_.is_default) || covers(servers)) return own_;
   // With a default profile, it is normal to name another ensemble.
   const auto is_known = [this](const HostPort& server) { return are_all_among({server}, known_); };
-  if (!profile_.is_default || query_ == Query::failed ||
+  const std::string given = options_.text("--server", cli::variable("PADDOCK_SERVER"));
+  const bool forgets_port = given.find(fmt::format(":{}", kDefaultPort)) == std::string::npos &&
+                            meant_without_port(servers, known_);
+  if (!profile_.is_default || query_ == Query::failed || forgets_port ||
       (servers.size() > 1 && std::ranges::any_of(servers, is_known)))
     warn(servers, "server");
   return foreign();
@@ -179,6 +194,13 @@ void ProfileScope::warn(const std::vector<HostPort>& ports, std::string_view key
     print_notice(fmt::format("warning: connecting to {} without the {}", names, own_.fault().message));
     return;
   }
+  if (const auto meant = meant_without_port(ports, known_); meant && key == "server") {
+    print_notice(
+        fmt::format("warning: connecting to {} without the profile {}, which has another port for that host. "
+                    "To use the profile, write {}",
+                    names, profile_.path, to_string(*meant)));
+    return;
+  }
   if (unknown.empty() || unknown == names) unknown = "that address";
   print_notice(fmt::format(
       "warning: connecting to {} without the profile {}, whose servers {} {}. To use the profile there, add "
@@ -188,7 +210,11 @@ void ProfileScope::warn(const std::vector<HostPort>& ports, std::string_view key
 }
 
 Result<cli::Target> ProfileScope::foreign() {
-  if (!foreign_) foreign_ = cli::make_target(options_, print_notice);
+  if (!foreign_) {
+    cli::Arguments options = options_;
+    options.remove("--server");
+    foreign_ = cli::make_target(options, print_notice);
+  }
   return *foreign_;
 }
 

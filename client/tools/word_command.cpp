@@ -3,13 +3,14 @@
 #include "client/shell/ensemble/four_letter.h"
 #include "client/shell/shell.h"
 #include "client/tools/file_commands.h"
+#include "protocol/reports/server_report.h"
 
 namespace paddock::client::tools {
 namespace {
 
 shell::ExitCode run_word(shell::Shell& shell, const shell::Arguments& arguments) {
   const std::string& word = arguments.at(0);
-  if (word.size() != 4) {
+  if (word.size() != 4 && word != reports::kMoreOfSrvr) {
     return shell.wrong_usage(fmt::format("word: '{}' is not a four-letter word such as srvr or mntr", word));
   }
   const auto servers = parse_connect_string(shell.options().servers);
