@@ -30,6 +30,10 @@ if(TARGET paddockd AND TARGET paddock AND NOT PADDOCK_SANITIZE)
   paddock_directory_test(manual_jobs_all ${jobs} SecureEnsemble Disaster Password PlainEnsemble Upgrade Migration)
   paddock_directory_test(manual_monitoring ${jobs} Monitoring)  # it is skipped without Prometheus
   set_tests_properties(manual_jobs manual_jobs_all manual_monitoring PROPERTIES LABELS packages)
+  set(security "${CMAKE_CURRENT_SOURCE_DIR}/security_jobs.py" $<TARGET_FILE:paddockd>)
+  paddock_directory_test(manual_security_jobs ${security} RunningEnsemble Mistakes)
+  paddock_directory_test(manual_private_nodes ${security} PrivateNodes)  # it is skipped without Curator and Kafka
+  set_tests_properties(manual_security_jobs manual_private_nodes PROPERTIES LABELS packages)
   paddock_needs_commit(${PADDOCK_PREVIOUS_RELEASE} manual_jobs_all)
   set_tests_properties(manual_jobs_all PROPERTIES TIMEOUT 3600 ENVIRONMENT PADDOCK_TEST_LIMIT_S=3540)
 endif()

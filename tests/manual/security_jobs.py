@@ -1,0 +1,135 @@
+#!/usr/bin/python3
+"""Does the jobs of docs/security.md with its commands, while a client writes: security_jobs.py SERVER [test names]"""
+import json
+import shlex
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases, missing
+from harness.etcd import fetch
+from harness.java import SHORT_RUN
+from manual.hosts import isolate
+from manual.jobs import OPERATING, PLAIN_SERVERS, SECURITY, JobCase, is_selected
+from manual.pages import blocks
+from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S
+
+NO_PERMISSION = 4
+
+
+class RunningEnsemble(JobCase):
+    def test_a_plaintext_ensemble_gets_tls_and_revokes_a_certificate(self):
+        missing.require("openssl")
+        self.do(self.add_tls, self.revoke)
+
+    def add_tls(self):
+        configuration, start = blocks(OPERATING, "Bootstrap")
+        self.shell("cat >zoo.cfg", typed=configuration + "\n")
+        self.replay(start)
+        self.start_writer(PLAIN_SERVERS, tls=())
+        issue, install, *_ = blocks(SECURITY, "A first ensemble with TLS")
+        self.shell(issue + "\nissue web clients-ca")
+        for name in FIRST:
+            self.shell(f"openssl verify -x509_strict -CAfile servers-ca.pem {name}.pem; scp {name}.pem ./*-ca.pem root@{name}:")
+            self.hosts[name].run(install.replace("zk1", name))
+
+        script, accept, connect, move, remaining, refuse = blocks(SECURITY, "TLS for a running ensemble")
+        self.shell("cat >roll.sh", typed=script + "\n")
+        for step in (accept, connect):
+            self.replay(step)
+            self.assertIn("CONNECTED", self.check_writer())
+            self.hosts["zk1"].run("systemctl start paddock-backup")
+        self.replay(move)
+        self.check_writer()
+        self.writer.stdin.close()
+        self.writer.wait(TIMEOUT_S)
+        self.shell("paddock deleteall /writes")
+        self.start_writer(tls=("servers-ca.pem", "admin.pem"))
+        self.assertEqual(self.replay(remaining), "")
+        self.replay(refuse)
+        self.assertIn("CONNECTED", self.check_writer())
+        for name in FIRST:
+            report = self.hosts[name].run("paddockd --check /etc/paddock/zoo.cfg", user="paddock")
+            self.assertNotRegex(report, r"port (client|quorum|election) .*TLS: (off|optional)")
+
+    def revoke(self):
+        def reads(name):
+            return f"paddock -s {name}:2281 -t 2 --cert web.pem ls / 2>&1 && echo admitted"
+        self.wait_until(reads("zk1"), "admitted")
+        self.check_writer()
+        self.follow(SECURITY, "Revoke a certificate")
+        for name in FIRST:
+            self.wait_until(reads(name), "has revoked the client certificate")
+        self.assertEqual(self.check_writer(), [])
+
+
+class Mistakes(JobCase):
+    def test_the_messages_name_the_port_and_the_profile_and_the_agent_publishes_ipv4(self):
+        self.create()
+        for command in ("-s zk1 -t 1 ls /", "-t 1 drain zk1"):
+            self.assertIn("To use the profile, write zk1:2281", self.shell(f"paddock {command}", code=None))
+        self.shell("mkdir -p config/paddock; ln -s $PADDOCK_PROFILE config/paddock/default.profile")
+        as_default = "XDG_CONFIG_HOME=$PWD/config PADDOCK_PROFILE= paddock -t 1"
+        self.assertIn("write zk1:2281", self.shell(f"{as_default} -s zk1 ls /", code=None))
+        self.assertNotIn("warning", self.shell(f"{as_default} -s zk1:2181 ls /", code=None))
+        advice = "paddock --profile /etc/paddock/admin.profile"
+        self.assertIn(advice, self.hosts["zk1"].run("paddock health", code=None))
+        self.assertIn("leader", self.hosts["zk1"].run(f"{advice} -s zk1:2281,zk2:2281,zk3:2281 health", code=None))
+
+        self.spawn(self.operator, self.exports + "exec paddock agent --data-dir agent")
+        self.wait_until("curl -s 127.0.0.1:8500/v1/agent/self", "Member")
+        node = json.loads(self.shell("curl -s 127.0.0.1:8500/v1/agent/self"))
+        self.assertEqual(node["Member"]["Addr"], self.operator.addresses[0])
+
+    def test_an_offline_restore_accepts_the_copies_of_myid(self):
+        self.create()
+        server = self.hosts["zk1"]
+        server.run("systemctl start paddock-backup; mkdir data; touch data/{myid,myid.~1~,myid~}")
+        self.assertIn("Restored", server.run("paddock restore --from /var/lib/paddock-backups --data-dir data"))
+
+
+class PrivateNodes(JobCase):
+    def test_other_applications_get_only_what_the_manual_says_of_curators_and_kafkas_nodes(self):
+        missing.require("javac")
+        self.create()
+        self.start_writer()
+        self.enter("paddock init prod --client shop")
+        for name in FIRST:  # Java's clients must also connect while a revocation list is in force
+            self.hosts[name].run("echo 1 CN=former >/etc/paddock/revoked-certificates")
+        self.do(self.protect_curator, self.protect_kafka)
+
+    def assert_stranger(self, code, *commands):
+        for command in commands:
+            self.shell(f"paddock --profile prod/clients/shop/shop.profile -c 'sync /' -c {shlex.quote(command)}", code=code)
+
+    def protect_curator(self):
+        source, start, protect = blocks(SECURITY, "Keep Curator's nodes private")
+        self.shell(f"{AS_WEB} create /web/earlier open")
+        self.shell("cat >prod/clients/web/Private.java", typed=source)
+        self.shell(f"cd prod/clients/web; export CLASSPATH='{cases.options.curator}/*' JDK_JAVA_OPTIONS='{' '.join(SHORT_RUN)}'\n{start}")
+        self.assertEqual(self.shell(f"{AS_WEB} get --fresh /web/config/password"), "hidden\n")
+        self.assert_stranger(NO_PERMISSION, "get /web/config/password", "set /web/config/password x", "ls /web/config", "create /web/config/a")
+        self.assert_stranger(0, "get /web/earlier")
+        self.replay(protect)
+        self.assert_stranger(NO_PERMISSION, "get /web/earlier")
+
+    def protect_kafka(self):
+        admit, settings = blocks(SECURITY, "Keep Kafka's nodes private")
+        self.replay(admit)
+        own = "broker.id=1\nlog.dirs=kafka-logs\nlisteners=PLAINTEXT://127.0.0.1:9092\nzookeeper.connection.timeout.ms=100000\n"
+        self.shell("rm -rf /etc/kafka; cp -r prod/clients/kafka /etc/kafka; cat >server.properties", typed=f"{settings}\n{own}")
+        broker = self.spawn(self.operator, f"exec java {' '.join(SHORT_RUN)} -cp '{cases.options.kafka}/*' kafka.Kafka server.properties &>kafka.log")
+        self.wait_until("paddock ls /kafka/brokers/ids; paddock get /kafka/controller; tail -n 5 kafka.log", r'"brokerid":1')
+        broker.kill()
+        self.assert_stranger(0, "get /kafka/cluster/id", "ls /kafka/brokers/topics", "ls /kafka/config/topics", "create /kafka/consumers/a")
+        self.assert_stranger(NO_PERMISSION, "set /kafka/cluster/id x", "create /kafka/admin/delete_topics/a", "ls /kafka/config/users",
+                             "ls /kafka/config/brokers")
+
+
+if __name__ == "__main__":
+    cases.parse()
+    # A first fetch needs the network, which isolate() takes away.
+    if is_selected(PrivateNodes):
+        cases.options.curator, cases.options.kafka = fetch("curator", "5.4.0"), fetch("kafka", "3.9.1")
+    isolate()
+    cases.run()
