@@ -14,14 +14,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "protocol/base/paths.h"
+#include "protocol/services/catalog_roots.h"
 #include "server/discovery/service.h"
 
 namespace paddock::catalog {
 
-struct CatalogPaths {
+struct CatalogPaths : services::CatalogRoots {
   // As in NodeUpdate. The views point into the path.
   struct Place {
     std::string_view service;
@@ -29,8 +29,7 @@ struct CatalogPaths {
     bool is_copy = false;
   };
 
-  // `base_path`: valid, and not "/".
-  explicit CatalogPaths(std::string base_path) : base(std::move(base_path)) {}
+  using CatalogRoots::CatalogRoots;
 
   // Nothing if the znode is not part of the catalog.
   std::optional<Place> locate(std::string_view path) const {
@@ -46,9 +45,6 @@ struct CatalogPaths {
     return std::nullopt;
   }
 
-  std::string base;
-  std::string nodes = services::nodes_path(base);
-  std::string known = base + std::string(services::kKnownSuffix);
   std::string known_instances = known + "/instances";
   std::string known_nodes = known + "/nodes";
 };
