@@ -97,6 +97,7 @@ class Parser {
                        name));
     take_arguments();
     if (line_.command != nullptr) check_arguments();
+    if (command().name == "init") check_init();
     return line_;
   }
 
@@ -334,6 +335,29 @@ class Parser {
       given.add(flag, is_version ? last : "");
       line_.warnings.push_back(fmt::format("'{0} {1} {2}' is an old form of '{0} {3}{4} {1}'", name,
                                            command().parameters, last, flag, is_version ? " " + last : ""));
+    }
+  }
+
+  // Two mistakes that only the parser can see.
+  void check_init() {
+    // These options are for connections, which init does not open. It warns about them.
+    for (const char* const option : {"--ca", "--cert", "--key"}) {
+      if (line_.options.has(option)) line_.arguments.add(option);
+      line_.options.remove(option);
+    }
+    if (!line_.error.empty() || line_.arguments.count() < 2) return;
+    for (size_t i = 1; i < own_words_.size(); ++i) {
+      const std::string& word = own_words_[i];
+      const bool is_joined =
+          own_words_[i - 1].starts_with("--") && own_words_[i - 1].find('=') != std::string::npos;
+      const std::string flag = is_joined ? flag_name(own_words_[i - 1]) : i > 1 ? own_words_[i - 2] : "";
+      if ((flag != "--client" && flag != "--admin") || word.starts_with('-') ||
+          word == line_.arguments.at(0) || line_.arguments.has("--renew"))
+        continue;
+      line_.warnings.push_back(fmt::format(
+          "{0} counts as a server, because {1} takes its names with commas. If that is wrong, "
+          "skip the commands, and undo this with --remove {0}, or delete the directory if it is new",
+          word, flag));
     }
   }
 

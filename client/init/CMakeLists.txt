@@ -1,5 +1,5 @@
 # `paddock init`. It knows neither the shell nor the network; its command is in client/tools.
-paddock_room(client/init LINKS protocol/base protocol/certs protocol/config)
+paddock_room(client/init LINKS protocol/base protocol/certs protocol/config protocol/services)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS install.sh)
 file(READ install.sh script)

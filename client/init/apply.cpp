@@ -3,35 +3,46 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
-#include "protocol/base/text.h"
+#include "client/init/secrets.h"
 
 namespace paddock::client::init {
 namespace {
 
 constexpr int kRenewalWarningDays = 30;
-constexpr const char* kSessionSecretFile = "ca/session-secret";
-constexpr const char* kSuperPasswordFile = "ca/super-password";
-
-std::string authority_file(bool for_servers, std::string_view extension) {
-  return fmt::format("ca/{}-ca.{}", for_servers ? "servers" : "clients", extension);
-}
 
 class Update {
  public:
-  Update(Directory& directory, const Inventory& before, Plan plan, std::time_t now)
-      : directory_(directory), before_(before), plan_(std::move(plan)), now_(now) {}
+  Update(Directory& directory, const Inventory& before, Plan plan, Secrets secrets, std::time_t now)
+      : directory_(directory),
+        before_(before),
+        plan_(std::move(plan)),
+        secrets_(std::move(secrets)),
+        now_(now) {}
 
   Result<Applied> run() {
-    if (const Status made = before_.servers.empty() ? make_secrets() : ok_status(); !made)
-      return made.fault();
-    const auto credentials = load_credentials();
+    for (const std::string& name : plan_.revocations) {
+      if (const Status revoked = revoke(name); !revoked) return revoked.fault();
+    }
+    const auto credentials = secrets_.credentials();
     if (!credentials) return credentials.fault();
+    if (!plan_.inventory.trusts_two_cas() &&
+        expires_within(credentials->servers_ca, kCertificateDays, now_)) {
+      plan_.warnings.emplace_back(
+          "The CAs expire within a year, and all certificates with them; see "
+          "docs/secure-ensemble.md#replace-the-cas");
+    }
     for (File& file : generated_files(plan_.inventory, *credentials)) {
       if (const Status updated = update(std::move(file)); !updated) return updated.fault();
     }
-    std::vector<File> files = new_secrets_;
+    if (has_old_member_lines_) {
+      plan_.warnings.emplace_back(
+          "An earlier release has added servers with ';;2281', which stops some Java clients; see "
+          "docs/upgrading.md#ensembles-from-paddock-init");
+    }
+    std::vector<File> files = secrets_.changed();
     if (plan_.inventory != before_) files.push_back({kInventoryFile, plan_.inventory.to_text(), true});
     files.insert(files.end(), changed_.begin(), changed_.end());
     if (const Status written = directory_.write(files); !written) return written.fault();
@@ -41,119 +52,122 @@ class Update {
   }
 
  private:
-  Status make_secrets() {
-    for (const bool for_servers : {true, false}) {
-      const auto authority = make_authority(for_servers ? "servers" : "clients", now_);
-      if (!authority) return authority.fault();
-      new_secrets_.push_back({authority_file(for_servers, "key"), authority->key, true});
-      new_secrets_.push_back({authority_file(for_servers, "pem"), authority->certificate});
-    }
-    for (const char* const path : {kSessionSecretFile, kSuperPasswordFile}) {
-      const auto text = random_secret();
-      if (!text) return text.fault();
-      new_secrets_.push_back({path, *text + "\n", true});
-    }
-    return ok_status();
-  }
-
-  // Fills each string from its file in ca/.
-  Status load(const std::vector<std::pair<std::string, std::string*>>& targets) const {
-    for (const auto& [path, target] : targets) {
-      if (const auto made = std::ranges::find(new_secrets_, path, &File::path); made != new_secrets_.end()) {
-        *target = made->text;
-        continue;
-      }
-      const auto text = directory_.read(path);
-      if (!text) return text.fault();
-      *target = text->value_or("");
-      if (trim(*target).empty()) {
-        return make_fault(
-            "{} is missing or empty, and the servers would not accept a new one; restore it from your copy",
-            directory_.full_path(path));
-      }
-      if (!target->ends_with('\n')) *target += '\n';
+  // Half of the backdating is left for hosts whose clock is behind. The other half covers certificates that
+  // another copy of the directory has issued, with a clock that is ahead.
+  Status revoke(const std::string& name) {
+    const std::string path = certificate_file(before_, name);
+    const auto present = directory_.read(path);
+    if (!present) return present.fault();
+    int64_t& earliest = plan_.inventory.revocations[name];
+    const int64_t latest_issued = valid_from(present->value_or("")).value_or(0);
+    earliest = std::max<int64_t>({earliest, latest_issued, now_ - kBackdatingSeconds / 2}) + 1;
+    if (earliest > now_) {
+      plan_.warnings.push_back(fmt::format(
+          "A new certificate of {} is valid only in {} s, because the clock was ahead in an earlier "
+          "run, or is behind now",
+          name, earliest - now_));
     }
     return ok_status();
   }
 
-  Result<Credentials> load_credentials() {
-    Credentials credentials;
-    std::string password;
-    const Status loaded = load({{authority_file(true, "pem"), &credentials.servers_ca},
-                                {authority_file(false, "pem"), &credentials.clients_ca},
-                                {kSessionSecretFile, &credentials.session_secrets},
-                                {kSuperPasswordFile, &password}});
-    if (!loaded) return loaded.fault();
-    credentials.super_password = trim(password);
-    if (expires_within(credentials.servers_ca, kCertificateDays, now_)) {
-      plan_.warnings.emplace_back(
-          "The CAs expire within a year, and all certificates with them; see docs/secure-ensemble.md#limits");
-    }
-    return credentials;
+  std::time_t earliest_accepted(const Subject& subject) const {
+    const auto found = plan_.inventory.revocations.find(subject.name);
+    return subject.is_server || found == plan_.inventory.revocations.end() ? 0 : found->second;
   }
 
-  // One file has both the key and the certificate, so that a rename renews them together.
-  Result<std::string> issue(const Subject& subject) const {
-    KeyPair authority;
-    const std::string key_file = authority_file(subject.is_server, "key");
-    const Status loaded = load(
-        {{key_file, &authority.key}, {authority_file(subject.is_server, "pem"), &authority.certificate}});
-    if (!loaded) return loaded.fault();
-    const auto issued = issue_certificate(authority, subject, now_);
-    if (!issued) return make_fault("{}: {}", directory_.full_path(key_file), issued.fault().message);
-    return issued->key + issued->certificate;
+  bool was_generated(const std::string& path, const std::string& text) const {
+    const auto known = before_.checksums.find(path);
+    if (known == before_.checksums.end()) return false;
+    std::string without_cr = text;
+    std::erase(without_cr, '\r');
+    return known->second.contains(sha256_base64(text)) || known->second.contains(sha256_base64(without_cr));
   }
 
   Status update(File file) {
-    const auto present = directory_.read(file.path);
-    if (!present) return present.fault();
-    if (*present && keeps(file, **present)) return ok_status();
+    const auto stored = directory_.read(file.path);
+    if (!stored) return stored.fault();
+    const std::string present = stored->value_or("");
+    if (stored->has_value()) {
+      const auto kept =
+          file.subject ? keeps_certificate(file.path, *file.subject, present) : keeps_text(file, present);
+      if (!kept) return kept.fault();
+      if (*kept) return ok_status();
+    }
     if (file.subject) {
-      const auto issued = issue(*file.subject);
+      // A revocation sees only the latest certificate, so that one must not begin before an earlier one.
+      const std::time_t replaced = valid_from(present).value_or(0);
+      const auto issued = secrets_.issue(
+          *file.subject, std::max(earliest_accepted(*file.subject), replaced <= now_ ? replaced : 0));
       if (!issued) return issued.fault();
       file.text = *issued;
     }
     plan_.inventory.checksums[file.path] = {sha256_base64(file.text),
-                                            sha256_base64(present->value_or(file.text))};
+                                            sha256_base64(stored->value_or(file.text))};
     changed_.push_back(std::move(file));
     return ok_status();
   }
 
-  // Also warns of what a kept file lacks.
-  bool keeps(const File& file, const std::string& present) {
-    const std::string path = directory_.full_path(file.path);
-    if (file.subject && !plan_.renewals.contains(file.subject->name)) {
+  Result<bool> keeps_certificate(const std::string& path, const Subject& subject,
+                                 const std::string& present) {
+    const auto authority = secrets_.signing_ca(subject);
+    if (!authority) return authority.fault();
+    const bool has_other_ca = plan_.inventory.ca_rounds > 0 && !is_issued_by(present, *authority);
+    const bool is_revoked = valid_from(present).value_or(0) < earliest_accepted(subject);
+    const std::string shown = directory_.full_path(path);
+    if (!has_other_ca && !is_revoked && !plan_.renewals.contains(subject.name)) {
       if (expires_within(present, kRenewalWarningDays, now_))
-        plan_.warnings.push_back(path + " has expired or expires soon; run paddock init with --renew");
+        plan_.warnings.push_back(shown + " has expired or expires soon; run paddock init with --renew");
       return true;
     }
-    if (!file.subject && present == file.text) return true;
-    const auto known = before_.checksums.find(file.path);
-    if (known != before_.checksums.end() && known->second.contains(sha256_base64(present))) return false;
-    if (file.subject) {
-      plan_.warnings.push_back(
-          path + " was edited, and is not renewed; to get a new one, delete it and run this again");
-    } else if (const auto changes = missing_changes(present, file.text); !changes.empty()) {
+    if (was_generated(path, present)) return false;
+    const bool changes_round = plan_.inventory.ca_rounds != before_.ca_rounds;
+    if (plan_.revocations.contains(subject.name) || (subject.is_server && has_other_ca && changes_round))
+      return must_replace(path);
+    plan_.warnings.push_back(
+        shown + " was edited, and is not renewed; to get a new one, delete it and run this again");
+    return true;
+  }
+
+  Result<bool> keeps_text(const File& file, const std::string& present) {
+    if (present == file.text) return true;
+    const auto changes = missing_changes(present, file.text);
+    const auto has_secure_port = [](const std::string& line) { return line.ends_with(";;2281"); };
+    if (std::ranges::any_of(changes, has_secure_port)) has_old_member_lines_ = true;
+    if (was_generated(file.path, present)) return false;
+    if (!file.is_tunable && plan_.inventory.needs_format_2() && !was_generated(file.path, file.text))
+      return must_replace(file.path);
+    if (!changes.empty()) {
       plan_.warnings.push_back(
           fmt::format("{} was edited, and is kept. Before you run the commands, add (+) and remove (-) these "
                       "lines:\n  {}",
-                      path, fmt::join(changes, "\n  ")));
+                      directory_.full_path(file.path), fmt::join(changes, "\n  ")));
     }
     return true;
+  }
+
+  Fault must_replace(const std::string& path) const {
+    return make_fault(
+        "{} was edited, but this run must replace it. Move it away and run this again; then repeat any edit "
+        "that you still need",
+        directory_.full_path(path));
   }
 
   Directory& directory_;
   const Inventory& before_;
   Plan plan_;
+  const Secrets secrets_;
   const std::time_t now_;
-  std::vector<File> new_secrets_;
   std::vector<File> changed_;
+  bool has_old_member_lines_ = false;
 };
 
 }  // namespace
 
 Result<Applied> apply_plan(Directory& directory, const Inventory& before, const Plan& plan, std::time_t now) {
-  return Update(directory, before, plan, now).run();
+  Plan completed = plan;
+  auto secrets = Secrets::prepare(directory, before, completed, now);
+  if (!secrets) return secrets.fault();
+  return Update(directory, before, std::move(completed), std::move(*secrets), now).run();
 }
 
 }  // namespace paddock::client::init

@@ -3,14 +3,15 @@
 #include <fmt/ranges.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
-#include <openssl/sha.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 #include <vector>
 
 #include "client/init/inventory.h"
 #include "protocol/base/base64.h"
+#include "protocol/base/text.h"
 #include "protocol/certs/key_files.h"
 
 namespace paddock::client::init {
@@ -23,6 +24,7 @@ struct Contents {
   Fields subject;
   Fields extensions;
   int days = 0;
+  std::time_t earliest = 0;
 };
 
 bool set_subject(X509* certificate, const Fields& attributes) {
@@ -47,10 +49,18 @@ bool add_extensions(X509* certificate, X509* issuer, const Fields& extensions) {
   return true;
 }
 
-// It begins a day early, because the clock of a host may be behind.
-bool set_validity(X509* certificate, const X509* issuer, int days, std::time_t now) {
-  return X509_time_adj_ex(X509_getm_notBefore(certificate), -1, 0, &now) != nullptr &&
-         X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, &now) != nullptr &&
+certs::CertificatePtr first_certificate(const std::string& pem) {
+  const auto no_password = [](char*, int, int, void*) { return 0; };
+  certs::CertificatePtr certificate(
+      PEM_read_bio_X509(certs::bio_of(pem).get(), nullptr, no_password, nullptr));
+  ERR_clear_error();
+  return certificate;
+}
+
+bool set_validity(X509* certificate, const X509* issuer, const Contents& contents, std::time_t now) {
+  std::time_t start = std::max(now - kBackdatingSeconds, contents.earliest);
+  return X509_time_adj_ex(X509_getm_notBefore(certificate), 0, 0, &start) != nullptr &&
+         X509_time_adj_ex(X509_getm_notAfter(certificate), contents.days, 0, &now) != nullptr &&
          (ASN1_TIME_compare(X509_get0_notAfter(certificate), X509_get0_notAfter(issuer)) <= 0 ||
           X509_set1_notAfter(certificate, X509_get0_notAfter(issuer)) == 1);
 }
@@ -77,7 +87,7 @@ Result<KeyPair> generate(const Contents& contents, const certs::KeyAndChain* aut
       X509_set_version(certificate, X509_VERSION_3) == 1 && X509_set_pubkey(certificate, key.get()) == 1 &&
       set_subject(certificate, contents.subject) &&
       X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
-      set_validity(certificate, issuer, contents.days, now) &&
+      set_validity(certificate, issuer, contents, now) &&
       add_extensions(certificate, issuer, contents.extensions) &&
       X509_sign(certificate, authority == nullptr ? key.get() : authority->key.get(), EVP_sha256()) > 0 &&
       PEM_write_bio_X509(certificate_pem.get(), certificate) == 1 &&
@@ -100,14 +110,15 @@ Result<KeyPair> make_authority(std::string_view purpose, std::time_t now) {
   return generate(contents, nullptr, now);
 }
 
-Result<KeyPair> issue_certificate(const KeyPair& authority, const Subject& subject, std::time_t now) {
+Result<KeyPair> issue_certificate(const KeyPair& authority, const Subject& subject, std::time_t now,
+                                  std::time_t earliest) {
   const auto issuer = certs::read_key(authority.key + "\n" + authority.certificate, "");
   if (!issuer) return make_fault("{}; restore the CA from your copy", issuer.fault().message);
   if (X509_check_private_key(issuer->certificate.get(), issuer->key.get()) != 1)
     return make_fault("the key is not that of the CA's certificate; restore the CA from your copy");
   if (expires_within(authority.certificate, 0, now))
     return make_fault(
-        "the CA has expired; check this machine's clock, or see docs/secure-ensemble.md#limits");
+        "the CA has expired; check this machine's clock, or see docs/secure-ensemble.md#replace-the-cas");
   // Python 3.13 rejects certificates without the key identifiers.
   Contents contents{{},
                     {{NID_basic_constraints, "critical,CA:FALSE"},
@@ -115,7 +126,8 @@ Result<KeyPair> issue_certificate(const KeyPair& authority, const Subject& subje
                      {NID_ext_key_usage, subject.is_server ? "serverAuth,clientAuth" : "clientAuth"},
                      {NID_subject_key_identifier, "hash"},
                      {NID_authority_key_identifier, "keyid"}},
-                    kCertificateDays};
+                    kCertificateDays,
+                    earliest};
   if (subject.is_server) {
     contents.subject.emplace_back(NID_organizationName, "Paddock servers");
     contents.extensions.emplace_back(NID_subject_alt_name,
@@ -127,12 +139,30 @@ Result<KeyPair> issue_certificate(const KeyPair& authority, const Subject& subje
 }
 
 bool expires_within(const std::string& pem, int days, std::time_t now) {
-  const auto no_password = [](char*, int, int, void*) { return 0; };
-  const certs::CertificatePtr certificate(
-      PEM_read_bio_X509(certs::bio_of(pem).get(), nullptr, no_password, nullptr));
-  ERR_clear_error();
+  const certs::CertificatePtr certificate = first_certificate(pem);
   std::time_t then = now + std::time_t{days} * 24 * 3600;
   return certificate && X509_cmp_time(X509_get0_notAfter(certificate.get()), &then) < 0;
+}
+
+std::optional<std::time_t> valid_from(const std::string& pem) {
+  const certs::CertificatePtr certificate = first_certificate(pem);
+  std::tm fields{};
+  if (!certificate || ASN1_TIME_to_tm(X509_get0_notBefore(certificate.get()), &fields) != 1)
+    return std::nullopt;
+  return timegm(&fields);
+}
+
+bool is_issued_by(const std::string& pem, const std::string& authority) {
+  const certs::CertificatePtr certificate = first_certificate(pem);
+  const certs::CertificatePtr issuer = first_certificate(authority);
+  return certificate && issuer && X509_check_issued(issuer.get(), certificate.get()) == X509_V_OK;
+}
+
+std::string authority_id(std::string_view pem) {
+  constexpr size_t kIdSize = 40;
+  std::string text;
+  for (const std::string_view line : parts_of(pem.substr(0, pem.find("-----END")), '\n')) text += line;
+  return text.substr(text.size() - std::min(text.size(), kIdSize));
 }
 
 Result<std::string> random_secret() {
@@ -142,12 +172,21 @@ Result<std::string> random_secret() {
   return fmt::format("{:02x}", fmt::join(bytes, ""));
 }
 
-std::string sha256_base64(std::string_view bytes) {
-  std::string hash(SHA256_DIGEST_LENGTH, '\0');
-  const int done = EVP_Digest(bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(hash.data()),
-                              nullptr, EVP_sha256(), nullptr);
-  PADDOCK_CHECK(done == 1, "OpenSSL has no SHA-256");
+std::optional<std::string> hash_base64(const char* algorithm, std::string_view bytes) {
+  std::string hash(EVP_MAX_MD_SIZE, '\0');
+  size_t size = 0;
+  const int done = EVP_Q_digest(nullptr, algorithm, nullptr, bytes.data(), bytes.size(),
+                                reinterpret_cast<unsigned char*>(hash.data()), &size);
+  ERR_clear_error();
+  if (done != 1) return std::nullopt;
+  hash.resize(size);
   return base64(hash);
+}
+
+std::string sha256_base64(std::string_view bytes) {
+  const auto hash = hash_base64("SHA256", bytes);
+  PADDOCK_CHECK(hash.has_value(), "OpenSSL has no SHA-256");
+  return hash.value_or("");
 }
 
 }  // namespace paddock::client::init

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <ctime>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,8 @@ namespace paddock::client::init {
 
 inline constexpr int kAuthorityDays = 3650;
 inline constexpr int kCertificateDays = 365;
+// A certificate begins so much earlier than its issue, because the clock of a host may be behind.
+inline constexpr std::time_t kBackdatingSeconds = 86'400;
 
 struct KeyPair {
   std::string key;
@@ -28,13 +31,22 @@ struct Subject {
 
 // `purpose` becomes part of its name.
 Result<KeyPair> make_authority(std::string_view purpose, std::time_t now);
-// With a new key. Fails if the CA is unusable or has expired.
-Result<KeyPair> issue_certificate(const KeyPair& authority, const Subject& subject, std::time_t now);
+// With a new key, and a notBefore of at least `earliest`. Fails if the CA is unusable or has expired.
+Result<KeyPair> issue_certificate(const KeyPair& authority, const Subject& subject, std::time_t now,
+                                  std::time_t earliest);
 // Whether `pem` has a certificate that expires within so many days, or has expired.
 bool expires_within(const std::string& pem, int days, std::time_t now);
+// The notBefore of the first certificate in `pem`, if it has one.
+std::optional<std::time_t> valid_from(const std::string& pem);
+bool is_issued_by(const std::string& pem, const std::string& authority);
+// The last characters of the first certificate, which are part of its signature. install.sh computes the
+// same.
+std::string authority_id(std::string_view pem);
 
 // 256 random bits in hexadecimal.
 Result<std::string> random_secret();
+// `algorithm`: OpenSSL's name. Nothing if OpenSSL lacks it.
+std::optional<std::string> hash_base64(const char* algorithm, std::string_view bytes);
 std::string sha256_base64(std::string_view bytes);
 
 }  // namespace paddock::client::init

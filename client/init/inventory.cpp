@@ -12,7 +12,7 @@
 namespace paddock::client::init {
 namespace {
 
-constexpr std::string_view kFormatLine = "format 1";
+constexpr int64_t kLatestTime = 253'402'300'799;  // the end of the year 9999, as in a certificate
 constexpr std::array<std::string_view, 3> kRoleNames = {"voter", "observer", "removed"};
 
 // It begins with a letter or a digit, so it is neither an option nor "..".
@@ -35,6 +35,30 @@ std::optional<std::string> canonical_address(const std::string& text) {
       return inet_ntop(family, &bytes, canonical.data(), INET6_ADDRSTRLEN);
   }
   return std::nullopt;
+}
+
+bool take_positive(std::string_view word, int64_t& target) {
+  const bool is_first = target == 0;
+  target = parse_number(word).value_or(0);
+  return is_first && target > 0 && target <= kLatestTime;
+}
+
+bool add_format_2_entry(Inventory& inventory, const std::vector<std::string_view>& words) {
+  if (words[0] == "password" && words.size() == 2) return take_positive(words[1], inventory.password_time);
+  if (words.size() != 3) return false;
+  if (words[0] == "ca-rounds") {
+    inventory.first_ca = words[2];
+    return take_positive(words[1], inventory.ca_rounds);
+  }
+  const std::string name(words[1]);
+  const bool is_name = client_name(name).ok();
+  if (words[0] == "revoked")
+    return (is_name || name == kAdminName) && take_positive(words[2], inventory.revocations[name]);
+  if (words[0] != "admin" || !is_name || inventory.admins.contains(name) ||
+      inventory.former_admins.contains(name))
+    return false;
+  (words[2] == "removed" ? inventory.former_admins : inventory.admins).insert(name);
+  return words[2] == "removed" || words[2] == "active";
 }
 
 bool add_entry(Inventory& inventory, const std::vector<std::string_view>& words) {
@@ -67,13 +91,28 @@ std::vector<Server> Inventory::members() const {
   return present;
 }
 
+size_t Inventory::voter_count() const {
+  return static_cast<size_t>(std::ranges::count(servers, Role::voter, &Server::role));
+}
+
+bool Inventory::needs_format_2() const {
+  return !admins.empty() || !former_admins.empty() || !revocations.empty() || password_time > 0 ||
+         ca_rounds > 0;
+}
+
 std::string Inventory::to_text() const {
-  std::string text = fmt::format("# Written by paddock init. Do not edit.\n{}\n", kFormatLine);
+  std::string text =
+      fmt::format("# Written by paddock init. Do not edit.\nformat {}\n", needs_format_2() ? 2 : 1);
   for (const Server& server : servers) {
     text += fmt::format("server {} {} {} {}\n", server.id, server.host, role_name(server.role),
                         server.is_initial ? "initial" : "added");
   }
   for (const std::string& client : clients) text += fmt::format("client {}\n", client);
+  for (const std::string& admin : admins) text += fmt::format("admin {} active\n", admin);
+  for (const std::string& admin : former_admins) text += fmt::format("admin {} removed\n", admin);
+  for (const auto& [name, earliest] : revocations) text += fmt::format("revoked {} {}\n", name, earliest);
+  if (password_time > 0) text += fmt::format("password {}\n", password_time);
+  if (ca_rounds > 0) text += fmt::format("ca-rounds {} {}\n", ca_rounds, first_ca);
   for (const auto& [path, known] : checksums) {
     for (const std::string& each : known) text += fmt::format("file {} {}\n", path, each);
   }
@@ -82,17 +121,21 @@ std::string Inventory::to_text() const {
 
 Result<Inventory> parse_inventory(std::string_view text) {
   Inventory inventory;
-  bool has_format = false;
+  std::string_view format;
   size_t number = 0;
   for (const std::string_view untrimmed : split(text, '\n')) {
     ++number;
     const std::string_view line = trim(untrimmed);
     if (line.empty() || line.starts_with('#')) continue;
-    if (!has_format && line != kFormatLine)
-      return make_fault("line {} is not '{}', so another release or program wrote it", number, kFormatLine);
-    if (has_format && !add_entry(inventory, parts_of(line, ' ')))
+    if (format.empty()) {
+      format = line;
+      if (format == "format 1" || format == "format 2") continue;
+      return make_fault(
+          "line {} is not 'format 1' or 'format 2', so a later release or another program wrote it", number);
+    }
+    const std::vector<std::string_view> words = parts_of(line, ' ');
+    if (!add_entry(inventory, words) && !(format == "format 2" && add_format_2_entry(inventory, words)))
       return make_fault("line {} is invalid", number);
-    has_format = true;
   }
   if (inventory.servers.empty()) return make_fault("it lists no server");
   return inventory;
@@ -106,6 +149,8 @@ Result<std::string> host_name(std::string_view typed) {
   const std::string name = to_lower(typed);
   if (name == kAdminName)
     return make_fault("{:?} is the administrator's name; use the host's full name", typed);
+  if (name.ends_with('.') && name.size() > 1 && !name.ends_with(".."))
+    return make_fault("{:?} is not a host's name as a certificate has it; leave out the final dot", typed);
   const std::vector<std::string_view> labels = split(name, '.');
   const auto is_label = [](std::string_view label) { return is_plain_name(label, "-_", 63); };
   if (name.size() <= 253 && std::ranges::all_of(labels, is_label) && !parse_number(labels.back()))
@@ -124,9 +169,6 @@ Result<std::string> client_name(std::string_view typed) {
   const std::string lower = to_lower(typed);
   if (lower == kAdminName || lower == "super")
     return make_fault("{:?} is the administrator's name; choose another", typed);
-  for (const std::string_view shared : {"zookeeper", "locks", "elections", "semaphores", "services"}) {
-    if (lower == shared) return make_fault("/{} is shared by all clients; choose another name", shared);
-  }
   return std::string(typed);
 }
 

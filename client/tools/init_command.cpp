@@ -23,7 +23,12 @@ init::Request init_request(const shell::Arguments& arguments) {
                         .observers = list("--observer"),
                         .removals = list("--remove"),
                         .clients = list("--client"),
-                        .renews = arguments.has("--renew")};
+                        .renews = arguments.has("--renew"),
+                        .admins = list("--admin"),
+                        .revocations = list("--revoke"),
+                        .new_ca = arguments.has("--new-ca")};
+  // 0 is no round, so the plan reports it.
+  if (arguments.has("--round")) request.round = parse_number(arguments.text("--round")).value_or(0);
   for (size_t i = 1; i < arguments.count(); ++i) request.hosts.push_back(arguments.at(i));
   return request;
 }
@@ -38,14 +43,22 @@ void show_init_result(shell::Output& out, const init::Plan& plan, const init::Ap
   }
   const auto& clients = plan.inventory.clients;
   if (!clients.empty()) text += fmt::format("\n# Clients: {}", fmt::join(clients, " "));
+  const auto& admins = plan.inventory.admins;
+  if (!admins.empty())
+    text += fmt::format("\n# Administrators: {} {}", init::kAdminName, fmt::join(admins, " "));
   std::vector<std::string> commands;
+  std::vector<std::string> notes;
   for (const init::Step& step : plan.steps) {
-    text += "\n\n# " + step.purpose;
+    text += fmt::format("\n\n# {}", fmt::join(split(step.purpose, '\n'), "\n# "));
+    if (step.commands.empty()) notes.push_back(step.purpose);
     for (const std::string& command : step.commands) text += "\n" + command;
     commands.insert(commands.end(), step.commands.begin(), step.commands.end());
   }
   out.show(text, {{"servers", servers},
                   {"clients", clients},
+                  {"admins", admins},
+                  {"ca_round", plan.inventory.round()},
+                  {"notes", notes},
                   {"written", applied.written},
                   {"commands", commands},
                   {"warnings", applied.warnings}});
@@ -56,8 +69,16 @@ shell::ExitCode run_init(shell::Shell& shell, const shell::Arguments& arguments)
   init::Directory directory(request.directory);
   const auto before = directory.open();
   if (!before) return shell.fail(shell::ExitCode::refused, "init: " + before.fault().message);
-  const auto plan = init::make_plan(*before, request);
+  auto plan = init::make_plan(*before, request);
   if (!plan) return shell.wrong_usage("init: " + plan.fault().message);
+  // The parser passes these global options on.
+  for (const char* const option : {"--ca", "--cert", "--key"}) {
+    if (!arguments.has(option)) continue;
+    plan->warnings.push_back(
+        fmt::format("init ignores {}, and uses its own CAs. For your organization's CA, see "
+                    "docs/security.md#a-first-ensemble-with-tls",
+                    option));
+  }
   const auto applied = init::apply_plan(directory, *before, *plan, std::time(nullptr));
   if (!applied) return shell.fail(shell::ExitCode::refused, "init: " + applied.fault().message);
   for (const std::string& warning : applied->warnings) shell.complain(warning);
@@ -75,10 +96,15 @@ shell::Command init_command() {
       .flags = {{"--client", "NAMES",
                  "issue certificates and profiles for these applications, as in web,jobs"},
                 {"--observer", "HOSTS", "add these servers as observers"},
-                {"--remove", "HOSTS", "remove these servers"},
+                {"--admin", "NAMES", "issue certificates and profiles for these further administrators"},
+                {"--remove", "NAMES", "remove these servers, or lock out these clients and administrators"},
+                {"--revoke", "NAMES",
+                 "lock out the keys of these clients and administrators, and issue new ones"},
+                {"--new-ca", "", "prepare the next of the three rounds that replace the CAs"},
+                {"--round", "N", "with --new-ca: prepare this round again"},
                 {"--renew", "", "renew the certificates of the named hosts and clients, or else all"}},
       .examples = {"init prod zk1 zk2 zk3", "init prod --client web", "init prod zk4 zk5",
-                   "init prod --renew"},
+                   "init prod --renew", "init prod --revoke web"},
       .least = 1,
       .most = shell::kAnyNumber,
       .paths = 0,

@@ -36,4 +36,13 @@ if(TARGET paddockd AND TARGET paddock AND NOT PADDOCK_SANITIZE)
   set_tests_properties(manual_security_jobs manual_private_nodes PROPERTIES LABELS packages)
   paddock_needs_commit(${PADDOCK_PREVIOUS_RELEASE} manual_jobs_all)
   set_tests_properties(manual_jobs_all PROPERTIES TIMEOUT 3600 ENVIRONMENT PADDOCK_TEST_LIMIT_S=3540)
+
+  set(keys "${CMAKE_CURRENT_SOURCE_DIR}/init_jobs.py" $<TARGET_FILE:paddockd>)
+  set(first_release_with_init d2a40ff7)  # 0.5.0
+  paddock_directory_test(manual_revocation ${keys} Revocation)
+  paddock_directory_test(manual_keys ${keys} Rotation Rebuild Members)
+  paddock_directory_test(manual_keys_upgrade ${keys} --commit ${first_release_with_init} Upgraded)
+  set_tests_properties(manual_revocation manual_keys manual_keys_upgrade PROPERTIES LABELS packages)
+  paddock_needs_commit(${first_release_with_init} manual_keys_upgrade)
+  set_tests_properties(manual_keys manual_keys_upgrade PROPERTIES TIMEOUT 1800 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1740)
 endif()

@@ -32,9 +32,10 @@ REMEDIES = {
     "migrating.md": ["compare-the-replicas", "passwords-that-are-not-ascii", "if-zookeeper-kept-writing-after-the-import"],
     "monitoring.md": ["alerts"],
     "recovery.md": ["if-the-survivor-has-no-vote"],
-    "secure-ensemble.md": ["limits"],
+    "secure-ensemble.md": ["limits", "replace-the-cas", "rebuild-under-new-names"],
     "security.md": ["permissions", "backups-and-the-admin-port", "protected-etcd-keys", "tls-between-servers"],
     "troubleshooting.md": ["there-is-no-leader", "a-server-does-not-join"],
+    "upgrading.md": ["ensembles-from-paddock-init"],
 }
 
 

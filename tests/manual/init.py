@@ -2,6 +2,7 @@
 """The files and messages of `paddock init`, without a server: init.py SERVER [test names]"""
 import json
 import shlex
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -44,7 +45,9 @@ class Init(cases.ServerCase):
         return subprocess.run(command, cwd=self.prod, capture_output=True, check=False).returncode == 0
 
     def test_it_prints_what_the_manual_shows(self):
-        runs = [block.text for block in code_blocks(TOP / "docs/secure-ensemble.md") if block.text.startswith("$ paddock init")]
+        # The rebuild begins with other servers; init_jobs.py runs it.
+        runs = [block.text for block in code_blocks(TOP / "docs/secure-ensemble.md")
+                if block.text.startswith("$ paddock init") and block.heading != "Rebuild under new names"]
         self.assertTrue(runs)
         for command, expected in commands_in("\n".join(runs)):
             self.assertEqual((self.paddock(*command.split()[1:]).strip(), self.errors), (expected.strip(), ""))
@@ -82,7 +85,7 @@ class Init(cases.ServerCase):
             self.assert_refused([name], "is not a host's name")
             self.assert_refused(["--client", name], "is not a client name")
         for name, message in (("Admin", "administrator"), ("super", "administrator"), ("ZK1", "of a server"), ("Web", "another client"),
-                              ("locks", "shared")):
+                              ("locks", "shared"), ("Services-Nodes", "shared"), ("services-known", "shared")):
             self.assert_refused(["--client", name], message)
         self.assert_refused(["admin"], "administrator")
         self.assert_refused(["web"], "a client's name")
@@ -94,7 +97,8 @@ class Init(cases.ServerCase):
         self.assertTrue((self.directory / shlex.split(protect)[2]).is_file())
 
     def test_a_repeated_run_changes_nothing_and_prints_the_same_commands(self):
-        for words in ("zk1 zk2 zk3 --client web,jobs", "zk4 zk5", "--observer zk6", "--remove zk4,zk5", "zk7 --remove zk2"):
+        for words in ("zk1 zk2 zk3 --client web,jobs", "zk4 zk5", "--observer zk6", "--remove zk4,zk5", "zk7 --remove zk2", "--admin carol",
+                      "--remove jobs,carol", "--client jobs"):
             first, files = self.init(*words.split()), self.files()
             self.assertEqual(self.init(*words.split()), first | {"written": []})
             self.assertEqual(self.files(), files)
@@ -109,7 +113,7 @@ class Init(cases.ServerCase):
         result = self.init("zk4", "zk2", "zk1", "--observer", "zk3")
         self.assertEqual([(each["id"], each["host"]) for each in result["servers"]], [(n, f"zk{n}") for n in range(1, 5)])
         self.assertEqual([shlex.split(command)[-1] for command in result["commands"]],
-                         ["root@zk3", "server.3=zk3:2888:3888:observer;;2281", "root@zk4", "server.4=zk4:2888:3888;;2281"])
+                         ["root@zk3", "server.3=zk3:2888:3888:observer", "root@zk4", "server.4=zk4:2888:3888"])
 
     def test_a_list_that_omits_a_voter_warns_that_it_remains(self):
         self.init("zk1", "zk2", "zk33")
@@ -121,10 +125,10 @@ class Init(cases.ServerCase):
         edited = config.read_text() + "maxCnxns=500\n"
         config.write_text(edited, encoding="utf-16", newline="\r\n")
         self.paddock("init", "prod", "zk4", "--remove", "zk3")
-        self.assertRegex(self.errors, r"zk1/zoo.cfg was edited.*\n  - server.3=zk3:2888:3888\n  \+ server.4=zk4:2888:3888;;2281\n$")
+        self.assertRegex(self.errors, r"zk1/zoo.cfg was edited.*\n  - server.3=zk3:2888:3888\n  \+ server.4=zk4:2888:3888\n$")
         self.assertEqual(config.read_text(encoding="utf-16"), edited)
         self.assertIn("zk2:2281,zk4:2281\n", (self.prod / "clients/web/web.profile").read_text())
-        config.write_text(edited.replace("server.3=zk3:2888:3888", "server.4 = zk4:2888:3888;;2281"))
+        config.write_text(edited.replace("server.3=zk3:2888:3888", "server.4 = zk4:2888:3888"))
         self.assertEqual(self.init()["warnings"], [])
 
     def test_a_renewal_replaces_only_the_selected_and_unedited_certificates(self):
@@ -153,6 +157,77 @@ class Init(cases.ServerCase):
         self.init("--renew")
         (self.prod / "inventory").unlink()
         self.assert_refused(["zk1", "zk2", "zk3"], "is not empty", code=1)
+
+    def test_revocations_and_administrators_refuse_what_cannot_work(self):
+        self.create()
+        self.init("--admin", "carol,dan", "--client", "shop")
+        self.init("--remove", "Dan,shop")
+        for words, message in (
+                ("--revoke zk1", "paddock init prod --new-ca"), ("--revoke nobody", "unknown"), ("--revoke 42", "unknown"),
+                ("--revoke shop", "admits it again"), ("--revoke web carol", "commas"), ("--revoke web --renew", "run of its own"),
+                ("--remove admin", "--revoke admin"), ("--remove web carol", "commas"), ("--remove web --client web", "named twice"),
+                ("--admin web", "another client"), ("--client carol", "administrator"), ("--client dan", "was an administrator"),
+                ("--client Shop", "differs only in case"), ("--admin admin", "administrator's name"), ("--new-ca zk4", "separate run"),
+                ("--round 1", "needs --new-ca"), ("--new-ca --round 2", "round 1 must come first"), ("--new-ca --round x", "1, 2 or 3")):
+            self.assert_refused(words.split(), message)
+        self.assertEqual({path.name for path in (self.prod / "admins/carol").iterdir()}, {"carol.profile", "client.pem", "servers-ca.pem"})
+        self.assertNotIn("digest", (self.prod / "admins/carol/carol.profile").read_text())
+
+    def test_a_removed_client_does_not_return_with_a_later_run(self):
+        self.create()
+        self.init("--remove", "web")
+        shutil.rmtree(self.prod / "clients/web")
+        self.assertEqual(self.init("--renew")["clients"], [])
+        self.assertFalse((self.prod / "clients/web").exists())
+
+    def test_only_the_new_jobs_change_the_inventorys_format(self):
+        self.create()
+        for words in ("--renew", "zk4 zk5", "--remove zk4,zk5"):
+            self.init(*words.split())
+        self.assertIn("\nformat 1\n", (self.prod / "inventory").read_text())
+        for words in ("--revoke web", "--remove web", "--admin carol", "--new-ca"):
+            shutil.rmtree(self.prod)
+            self.create()
+            self.init(*words.split())
+            self.assertIn("\nformat 2\n", (self.prod / "inventory").read_text())
+
+    def test_an_edited_file_that_would_defeat_a_job_must_be_moved_away(self):
+        self.create()
+        for name, words in (("clients/web/client.pem", "--revoke web"), ("servers/zk2/super-password", "--revoke admin"),
+                            ("servers/zk1/both-cas.pem", "--new-ca"), ("servers/zk3/server.pem", "--new-ca")):
+            path = self.prod / name
+            path.write_text(path.read_text() + "# mine\n")
+            self.assert_refused(words.split(), f"{name} was edited, but this run must replace it", code=1)
+            path.unlink()
+            self.assertIn(name, self.init(*words.split())["written"])
+
+    def test_a_directory_with_crlf_is_renewed_and_repaired(self):
+        self.create()
+        for path, data in self.files().items():
+            path.write_bytes(data.replace(b"\n", b"\r\n"))
+        self.assertEqual(self.init("--renew")["warnings"], [])
+        self.assertEqual({path.parent.name for path, data in self.files().items() if b"\r" in data}, {"ca"})
+
+    def test_a_valid_command_that_is_probably_a_mistake_works_and_warns(self):
+        for words in ("zk1 zk2 zk3", "10.0.0.1 10.0.0.2", "a.example.org b.example.org"):
+            self.paddock("init", *words.split())
+            self.assertIn("is the directory, and not a server", self.errors)
+        for words in ("init prod zk1 zk2 zk3 --ca company.pem", "init prod --key company.key", "--cert company.pem init prod"):
+            self.paddock(*words.split())
+            self.assertRegex(self.errors, r"^init ignores --(ca|key|cert), .*docs/security.md#")
+        for words in ("init prod2 zk1 zk2 zk3 --client web", "init --client web prod", "init prod --client web --observer zk9"):
+            self.paddock(*words.split())
+            self.assertEqual(self.errors, "")
+        self.assertIn("paddock init prod --remove renew", self.init("renew")["warnings"][-1])
+        self.init("--remove", "renew")
+        self.init("--client", "web", "shop")
+        self.assertRegex(self.errors, "shop counts as a server.*--remove shop")
+        self.init("--remove", "shop")
+        self.assertEqual(self.init("--client", "web,shop")["clients"], ["shop", "web"])
+        self.assertEqual(self.init("--renew", "shop")["written"], ["inventory", "clients/shop/client.pem"])
+        self.assert_refused(["zk4.example.org."], "final dot")
+        self.assertEqual(self.init("zk4", "--remove", "zk1")["warnings"], [])
+        self.assertIn("#rebuild-under-new-names", self.init("n1", "n2", "n3", "--remove", "zk2,zk3,zk4")["warnings"][0])
 
 
 if __name__ == "__main__":

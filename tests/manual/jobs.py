@@ -225,12 +225,11 @@ class Disaster(JobCase):
 
 class Password(JobCase):
     def test_a_new_super_password_replaces_the_old_one_also_on_a_replacement(self):
-        missing.require("openssl")
         self.create()
         self.start_writer(SURVIVORS)
-        self.shell("echo maxClientCnxns=200 >>prod/servers/zk2/zoo.cfg; cp prod/ca/super-password old")  # init keeps an edited file
+        # init keeps an edited file, and the hash must suit its algorithm.
+        self.shell("sed -i /digestAlg/d prod/servers/zk2/zoo.cfg; cp prod/ca/super-password old")
         self.follow(SECURE, "Change the super user's password")
-        self.follow(OPERATING, "Rolling restart")
         self.check_after_job()
         self.replace_machine("zk2", "zk2")
         self.replay(blocks(SECURE, "Replace a dead server")[0])

@@ -59,7 +59,7 @@ class EnsembleCase(cases.ServerCase):
             self.exports += command + "\n"
             return ""
         output = self.shell(command, typed="yes\nyes\n", **options)  # a restore asks again if clients have written meanwhile
-        if command.startswith("paddock init "):
+        if command.startswith("paddock init ") and " >/dev/null" not in command:
             for printed in re.findall(r"(?m)^[^#\n](?:.*\\\n)*.*", output):
                 if "install.sh --remove" not in printed or printed.split("@")[-1] in self.hosts:
                     self.enter(printed)
@@ -197,6 +197,7 @@ class Setup(EnsembleCase):
         install = "sh prod/servers/zk1/install.sh root@zk1"
         self.shell("paddock init prod zk1 zk2 zk3; paddock init other zk1")
         self.shell("printf 'dataLogDir = /var/lib/fast disk\\r\\nmaxCnxns=many\\n' >>prod/servers/zk1/zoo.cfg")
+        self.assertIn("Use the directory zk1, or the host zk2", self.shell("sh prod/servers/zk2/install.sh root@zk1", code=1))
         server.run("mkdir /var/lib/paddock/paddock; echo '# mine' >>/etc/paddock/zoo.cfg")
         self.assertIn("move these away, and run this again:\n/var/lib/paddock/paddock\n", self.shell(install, code=1))
         server.run("mv /var/lib/paddock/paddock /var/lib/old")
