@@ -10,6 +10,7 @@
 
 #include "protocol/base/text.h"
 #include "protocol/config/text_file.h"
+#include "protocol/membership/membership_lines.h"
 #include "server/config/atomic_file.h"
 #include "server/config/config.h"
 
@@ -31,6 +32,27 @@ bool moves_out(std::string_view key, const MovedAddresses& addresses) {
   }
   if (addresses.secure_client && key.starts_with("secureClientPort")) return true;
   return addresses.client && key.starts_with("clientPort") && key != "clientPortListenBacklog";
+}
+
+// The settings that the line of `self` in the current dynamic file has replaced. A later line may lack the
+// secure port, as when a new machine receives old configurations, and the next start would then have none.
+std::string moved_secure_port(std::string_view static_text, ServerId self) {
+  const auto properties = parse_properties(static_text);
+  if (!properties) return {};
+  std::string path;
+  for (const PropertyLine& property : *properties) {
+    if (trim(property.key) == "secureClientPort") return {};
+    if (trim(property.key) == "dynamicConfigFile") path = trim(property.value);
+  }
+  const auto text = read_text(path);
+  if (!text) return {};
+  const auto membership = zab::parse_membership(*text);
+  if (!membership || !membership->members.contains(self)) return {};
+  const auto& address = membership->members.at(self).secure_client;
+  if (!address) return {};
+  std::string port = fmt::format("secureClientPort={}\n", address->port);
+  if (address->host == "0.0.0.0") return port;
+  return fmt::format("{}secureClientPortAddress={}\n", port, address->host);
 }
 
 }  // namespace
@@ -78,8 +100,9 @@ Status DynamicFiles::commit(const zab::Membership& membership, ServerId self) co
   MovedAddresses moved;
   if (own != membership.members.end())
     moved = {own->second.client.has_value(), own->second.secure_client.has_value()};
-  const auto edited = pointing_to(*text, path, moved);
+  auto edited = pointing_to(*text, path, moved);
   if (!edited) return make_fault("{}, {}", static_file_, edited.fault().message);
+  if (!moved.secure_client) *edited += moved_secure_port(*text, self);
   if (auto written = write_atomically(static_file_, *edited); !written) return written;
   std::error_code error;
   std::filesystem::remove(next_file(), error);

@@ -5,6 +5,7 @@
 
 The application `shop` has its own copy of its directory. It writes throughout in one session, and also with a new connection for each write.
 """
+import itertools
 import re
 import sys
 from pathlib import Path
@@ -25,6 +26,10 @@ CONFIG = "/etc/paddock/zoo.cfg"
 
 def install(name, option="", directory="prod"):
     return f"sh {directory}/servers/{name}/install.sh {option} root@{name}"
+
+
+def connect(name, certificate):
+    return f"paddock --profile none -s {name}:2281 --ca prod/admin/servers-ca.pem --cert {certificate}"
 
 
 class KeysCase(JobCase):
@@ -53,12 +58,13 @@ class KeysCase(JobCase):
 
     def assert_admitted(self, certificate, command="ls /", login="", code=0):
         for name in FIRST:
-            self.shell(f"{login} paddock --profile none -s {name}:2281 -t {1 if code == 3 else TIMEOUT_S} --ca prod/admin/servers-ca.pem "
-                       f"--cert {certificate} {command}", code=code)
+            self.shell(f"{login} {connect(name, certificate)} -t {TIMEOUT_S} {command}", code=code)
 
     def assert_locked_out(self, *certificates):
-        for certificate in certificates:
-            self.assert_admitted(certificate, code=3)
+        for name, certificate in itertools.product(FIRST, certificates):
+            # The shell tries until its timeout, which may pass before the first response on a busy machine.
+            self.wait_for("the server refuses", lambda attempt=f"{connect(name, certificate)} -t 1 ls /":
+                          re.search("alert (certificate revoked|unknown ca)", self.shell(attempt, code=3)), TIMEOUT_S)
 
     def assert_password_changed(self, old):
         """With the certificate of an application that may not read /shop."""

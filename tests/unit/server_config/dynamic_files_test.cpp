@@ -90,6 +90,19 @@ TEST_CASE("a server without a client address in its line keeps its clientPort") 
   CHECK(files.read("zoo.cfg").find("clientPort=2181\n") != std::string::npos);
 }
 
+TEST_CASE("a secure port returns to zoo.cfg when the server's line no longer has it") {
+  const Files files("secureClientPort=2281\n");
+  const auto commit = [&](const std::string& members) {
+    REQUIRE(DynamicFiles(files.zoo_cfg).commit(zab::parse_membership(members).value(), ServerId{1}).ok());
+    return files.read("zoo.cfg");
+  };
+  CHECK(commit("server.1=a:1:2;;2281\nversion=1").find("secureClientPort") == std::string::npos);
+  CHECK(commit("server.1=a:1:2\nversion=2").ends_with("\nsecureClientPort=2281\n"));
+  CHECK(commit("server.1=a:1:2\nversion=3").starts_with("secureClientPort=2281\ndynamicConfigFile="));
+  commit("server.1=a:1:2;;10.0.0.1:2282\nversion=4");
+  CHECK(commit("server.2=b:1:2\nversion=5").ends_with("=2282\nsecureClientPortAddress=10.0.0.1\n"));
+}
+
 TEST_CASE("a file that cannot be written is named") {
   const Status written = DynamicFiles("/nowhere/zoo.cfg").propose(three());
   REQUIRE_FALSE(written.ok());
