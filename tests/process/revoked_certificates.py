@@ -89,11 +89,11 @@ class OneServer(KeysCase):
         self.ask(connection)
         return connection
 
-    def ask(self, connection):
-        connection.request("GET", "/version")
+    def ask(self, connection, path="/version"):
+        connection.request("GET", path)
         response = connection.getresponse()
-        response.read()
         self.assertFalse(response.will_close)
+        return response.read().decode()
 
     def test_every_port_closes_and_refuses_only_the_revoked_certificate(self):
         admin, metrics, etcd = ports = [free_port() for _ in range(3)]
@@ -122,8 +122,9 @@ class OneServer(KeysCase):
             for connection in kept[name]:
                 self.ask(connection)
         server.wait_logged("the certificate of CN=web.* is revoked")
-        counted = server.metrics()
-        self.assertEqual([counted[f"paddock_revoked_{name}"] for name in ("subjects", "connections_total", "handshakes_total")], ["1", "4", "4"])
+        scraped = self.ask(kept["shop"][1], "/metrics")
+        for name, value in (("subjects", 1), ("connections_total", 4), ("handshakes_total", 4)):
+            self.assertRegex(scraped, rf"(?m)^paddock_revoked_{name} {value}\b")
         self.assertIn("has revoked the client certificate", self.shell("web", "-t", "2", "ls", "/").stderr)
         self.assertRegex(self.shell("renewed", "word", "srvr more").stdout, r"(?m)^Revoked certificates: \w{16}\t1\t\t")
 
