@@ -8,6 +8,7 @@ The application `shop` has its own copy of its directory. It writes throughout i
 import itertools
 import re
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -63,8 +64,9 @@ class KeysCase(JobCase):
     def assert_locked_out(self, *certificates):
         for name, certificate in itertools.product(FIRST, certificates):
             # The shell tries until its timeout, which may pass before the first response on a busy machine.
-            self.wait_for("the server refuses", lambda attempt=f"{connect(name, certificate)} -t 1 ls /":
-                          re.search("alert (certificate revoked|unknown ca)", self.shell(attempt, code=3)), TIMEOUT_S)
+            deadline, attempt = time.monotonic() + TIMEOUT_S, f"{connect(name, certificate)} -t 1 ls /"
+            while not re.search("alert (certificate revoked|unknown ca)", self.shell(attempt, code=3)):
+                self.assertLess(time.monotonic(), deadline, attempt)
 
     def assert_password_changed(self, old):
         """With the certificate of an application that may not read /shop."""
