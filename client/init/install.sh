@@ -237,8 +237,10 @@ has_password=true
 [ "$password" -le "$host_password" ] || { has_password=false && find_digest; }
 
 if ! $installed; then
-  [ -z "$named" ] || fail "these are the files of $host, but you have named $named. Use the directory $named, or the host $host"
-  named=$(other_member "$(uname -n)")
+  [ -z "$named" ] || [ "$option" = --no-start ] ||
+    fail "these are the files of $host, but you have named $named. Use the directory $named, or the host $host.
+If that name does lead to $host, run this with --no-start first"
+  named=${named:-$(other_member "$(uname -n)")}
   [ -z "$named" ] || say "warning: these are the files of $host, but this machine has the name of $named. To undo this, use --remove" >&2
   old=$(for directory in "$data" "${log:-$data}"; do ls -d "$directory/paddock" "$directory/version-2" 2>/dev/null || :; done | sort -u)
   [ -z "$old" ] || fail "this host has the data of an earlier server. Stop that server, move these away, and run this again:
@@ -248,7 +250,10 @@ $old"
   # The server rewrites zoo.cfg when the members change.
   install -d -o paddock -g paddock -m 755 $etc
   install -d -o paddock -g paddock -m 750 "$data" "${log:-$data}"
-  for file in $secrets; do put 600 "$file" $etc --backup=numbered; done
+  for file in $secrets; do
+    # A repeated run must leave no copy of a secret, which --remove would miss.
+    if cmp -s "$file" "$etc/$file"; then put 600 "$file" $etc; else put 600 "$file" $etc --backup=numbered; fi
+  done
   put 644 myid "$data" --backup=numbered
   for file in zoo.cfg backup.env both-cas.pem; do put 644 $file $etc --backup=numbered; done
   store 644 $etc/init-cas.pem <both-cas.pem
