@@ -231,6 +231,31 @@ class Members(KeysCase):
         self.enter("paddock init prod --observer zk5")
         self.wait_healthy(observers=2)
 
+    def test_a_host_with_another_members_name_is_installed_on_request_and_keeps_no_secret_after_its_removal(self):
+        self.shell("paddock init prod zk1 zk2 zk3")
+        command = "sh prod/servers/zk2/install.sh {} root@zk1"
+        self.assertIn("with --no-start first", self.shell(command.format(""), code=1))
+        self.assertIn("has the name of zk1", self.shell(command.format("--no-start")))
+        self.hosts["zk1"].run("rm /etc/paddock/servers-ca.pem")  # as if that run was interrupted
+        self.shell(command.format("--no-start"))
+        self.assertIn("started server 2", self.shell(command.format("")))
+        self.shell(command.format("--remove"))
+        self.assertNotRegex(self.hosts["zk1"].run("ls /etc/paddock"), r"server\.pem|secret|password")
+
+    def test_the_new_profile_works_before_the_restart_and_the_old_password_opens_no_acl_after_it(self):
+        missing.require("curl")
+        self.enter("paddock init prod zk1 --client web")
+        self.enter("export PADDOCK_PROFILE=$PWD/prod/admin/admin.profile")
+        self.shell("cp prod/admin/super-password old; paddock create /private secret auth::cdrwa; paddock setAcl / auth::cdrwa,world:anyone:r")
+        read = f"PADDOCK_PASSWORD=$(cat old) {AS_WEB} --digest super get /private"
+        back_up = "ssh zk1 curl -so /dev/null -w %{http_code} -H \"'Authorization: digest super:$(cat old)'\" 127.0.0.1:8080/commands/snapshot"
+        self.assertEqual((self.shell(read), self.shell(back_up)), ("secret\n", "200"))
+        self.shell("paddock init prod --revoke admin >commands")
+        self.shell("for attempt in $(seq 7); do paddock get /private; done")  # more than paddock.maxAuthFailuresPerMinute
+        self.shell("sh -e commands; paddock get /private")
+        self.shell(read, code=4)
+        self.assertIn(self.shell(back_up), ("401", "403"))
+
     def test_the_agent_works_and_the_manuals_acl_keeps_services_visible(self):
         missing.require("curl")
         self.shell("paddock init prod zk1 --client web >commands; echo paddock.discovery.httpPort=8500 >>prod/servers/zk1/zoo.cfg; sh -e commands")

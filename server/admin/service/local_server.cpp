@@ -313,7 +313,10 @@ std::optional<admin::Caller> LocalServer::authenticate(const std::string& author
     if (scheme != "digest" || words.size() < 2) return std::nullopt;
     const auto added = znode::authenticate({0, scheme, words[1]}, who, parts_.replica.state().options());
     if (!added || !admit_login(*added, address)) return std::nullopt;
-    who.insert(who.end(), added->begin(), added->end());
+    // As on the client port, an earlier super password must not match the ACLs that were set with it.
+    const bool has_failed = parts_.settings.zookeeper.limits.auth_failures > 0 &&
+                            znode::is_wrong_super_user(*added, parts_.replica.state().options());
+    if (!has_failed) who.insert(who.end(), added->begin(), added->end());
   }
   return caller_of(who);
 }

@@ -7,6 +7,16 @@
 #include "protocol/jute/codec.h"
 
 namespace paddock::zookeeper {
+namespace {
+
+bool has_first_super_certificate(const ClientConnection& connection, const znode::Options& options) {
+  const auto is_that_subject = [&options](const znode::Identity& identity) {
+    return identity.scheme == "x509" && identity.id == options.x509_super_user;
+  };
+  return !options.x509_super_user.empty() && std::ranges::any_of(*connection.identities, is_that_subject);
+}
+
+}  // namespace
 
 bool Authentication::request(ClientConnection& connection, Xid xid, client::OpCode type,
                              std::string_view body, Instant now) {
@@ -65,11 +75,14 @@ bool Authentication::add_auth(ClientConnection& connection, Xid xid, std::string
     parts_.refusals.refuse(*exceeded, connection, {xid, client::OpCode::auth, now}, body, now);
     return true;
   }
-  if (znode::is_wrong_super_user(*proved, parts_.state.options())) {
+  const bool has_failed =
+      parts_.options.limits.auth_failures > 0 && znode::is_wrong_super_user(*proved, parts_.state.options());
+  // The administrator's profile has a new password before the servers do, and must keep working meanwhile.
+  if (has_failed && !has_first_super_certificate(connection, parts_.state.options()))
     failures_.failed(connection.address(), now);
-  }
   if (packet->scheme == "digest") check_lossy_digest(connection, *packet, now);
-  add_identities(connection, *proved);
+  // `auth` has copied an earlier password's digest into ACLs, so that password must not match them.
+  if (!has_failed) add_identities(connection, *proved);
   parts_.replies.header_at_once(connection, xid, ErrorCode::ok);
   return true;
 }
