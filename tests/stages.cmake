@@ -26,6 +26,8 @@ paddock_stage(long
   memory_returns response_memory slow_senders refusals_short run_as_root tree_import
   # Other programs as the reference
   apache_settings tls_trust tls_differential_short interop_session_timeouts interop_together_3.10.0 interop_fetch_3.10.0
+  # Access control
+  revoked_certificates
   # etcd's and Consul's APIs
   etcd_members etcd_replaced_members etcd_memory etcd_differential_grpc etcd_linearizable_killed
   agent_locks agent_stale_reads agent_dead_hosts agent_dead_servers agent_healthy_hosts
@@ -33,7 +35,7 @@ paddock_stage(long
   restored_locks followed_failover guarded_token facade_elections facade_random install
   facade_restarts facade_older_binary
   python_frameworks python_sessions python_interoperation python_api_apache python_exits python_restarts
-  shell_exports shell_tree_faults shell_tree_outcomes shell_random_mirrors shell_options manual_jobs)
+  shell_exports shell_tree_faults shell_tree_outcomes shell_random_mirrors shell_options manual_revocation manual_jobs)
 
 paddock_stage(asan asan_use_after_return sanitized_*)
 
