@@ -10,9 +10,9 @@
 #include <set>
 #include <utility>
 
-#include "protocol/base/text.h"
-#include "protocol/reports/links.h"
+#include "protocol/reports/link_findings.h"
 #include "protocol/reports/replica_comparison.h"
+#include "protocol/reports/server_findings.h"
 #include "protocol/reports/voters.h"
 
 namespace paddock::reports {
@@ -35,46 +35,12 @@ constexpr double kEtcdQuotaWarning = 0.8;
 constexpr double kMemoryWarning = 0.7;       // writes are refused from 85 %
 constexpr double kEtcdMemoryWarning = 0.65;  // etcd's from 75 %
 
-std::string name_without_address(int64_t id) {
-  return fmt::format("server.{}", id);
-}
-
 constexpr std::string_view kNotConnected = "not connected to the leader";
 
 // Silence is no proof: the server may be frozen or cut off.
 bool seems_stopped(const ServerReport& report) {
   return !report.responded && !report.is_listening && !report.timed_out && report.error != kNotConnected;
 }
-
-// Adds the findings about one server.
-class ServerFindings {
- public:
-  ServerFindings(const ServerReport& report, size_t index, std::vector<Finding>& findings)
-      : report_(report), index_(index), findings_(findings) {}
-
-  // `predicate` continues a sentence whose subject is the server.
-  void add(Condition what, Severity severity, std::string note, std::string_view predicate,
-           std::string remedy) const {
-    findings_.push_back({what, index_, severity, std::move(note), fmt::format("{} {}.", subject(), predicate),
-                         std::move(remedy)});
-  }
-  void add_replicated(Condition what, Severity severity, std::string note, std::string text,
-                      std::string remedy) const {
-    findings_.push_back({what, index_, severity, std::move(note), std::move(text), std::move(remedy), true});
-  }
-
- private:
-  std::string subject() const {
-    if (report_.server.empty()) return "This server";
-    if (!report_.id || report_.mode == "standalone") return "Server " + report_.server;
-    if (report_.server == name_without_address(*report_.id)) return fmt::format("Server {}", *report_.id);
-    return fmt::format("Server {} ({})", *report_.id, report_.server);
-  }
-
-  const ServerReport& report_;
-  const size_t index_;
-  std::vector<Finding>& findings_;
-};
 
 void check_service(const ServerReport& report, const ServerFindings& out) {
   if (report.stalled_ms >= kStalledMs) {
@@ -662,72 +628,6 @@ void check_votes(const ServerReport& report, const zab::Membership& in_force, co
   }
 }
 
-// --- Links
-
-void check_link(const Link& link, const ServerFindings& out) {
-  if (link.state != Link::State::broken) return;
-  const int64_t to = link.to.value;
-  out.add(
-      Condition::peer_unreachable, Severity::warning,
-      fmt::format("cannot reach server {} at {}", to, link.address),
-      fmt::format("cannot reach the {} port of server {} at {}: {}", link.port, to, link.address, link.cause),
-      link.own_address.empty()
-          ? "Both servers run. Check the firewall, DNS, and their certificates and logins before you stop "
-            "any voter."
-          : fmt::format(
-                "The server.{0} lines differ: server {0} has {1} for itself. Correct the line on server {2} "
-                "and send it SIGHUP, or check the route to that address.",
-                to, link.own_address, link.from.value));
-}
-
-// A proxy may forward to ports on loopback.
-void check_loopback(const ServerReport& report, const Reports& reports, const ServerFindings& out) {
-  const std::optional<LoopbackReport>& loopback = report.ports.loopback;
-  if (!loopback || is_reached_by_peer(reports, report)) return;
-  out.add(Condition::peer_ports_on_loopback, Severity::warning, "peer ports on loopback", loopback->problem,
-          loopback->remedy);
-}
-
-// "server 2", "servers 2, 3 and 4"
-std::string servers_text(std::vector<int64_t> ids) {
-  const int64_t last = ids.back();
-  ids.pop_back();
-  return ids.empty() ? fmt::format("server {}", last)
-                     : fmt::format("servers {} and {}", fmt::join(ids, ", "), last);
-}
-
-// A server without a leader advises starting all that it does not hear (server/replica/wait_advice.cpp).
-void correct_start_advice(const Reports& reports, std::string& reason) {
-  constexpr std::string_view kStart = "Start or reconnect ";
-  const size_t begin = reason.find(kStart);
-  if (begin == std::string::npos) return;
-  std::string sentence = reason.substr(begin, reason.find('.', begin) - begin);
-  std::ranges::replace(sentence, ',', ' ');
-  std::vector<int64_t> running;
-  std::vector<int64_t> others;
-  for (const std::string_view word : parts_of(sentence, ' ')) {
-    const std::optional<int64_t> id = parse_number(word);
-    if (!id) continue;
-    const auto report = std::ranges::find(reports, id, &ServerReport::id);
-    (report != reports.end() && is_known_to_run(reports, *report) ? running : others).push_back(*id);
-  }
-  if (running.empty()) return;
-  reason.replace(begin, sentence.size(),
-                 fmt::format("{}Repair the connection to {}, which {} running",
-                             others.empty() ? "" : fmt::format("{}{}. ", kStart, servers_text(others)),
-                             servers_text(running), running.size() == 1 ? "is" : "are"));
-}
-
-// Adds to each report what only the others show about who runs.
-Reports cross_checked(const Reports& reports) {
-  Reports checked = reports;
-  for (ServerReport& report : checked) {
-    if (!report.responded) report.is_listening = is_known_to_run(reports, report);
-    correct_start_advice(reports, report.error);
-  }
-  return checked;
-}
-
 Finding unknown_membership() {
   return {Condition::unexamined,
           {},
@@ -859,8 +759,7 @@ std::vector<Finding> check_ensemble(const Reports& received, const std::optional
   if (!membership && std::ranges::any_of(reports, serves_ensemble)) findings.push_back(unknown_membership());
   if (membership && membership->voter_count() > 0) {
     if (auto finding = check_quorum(reports, *membership)) findings.push_back(std::move(*finding));
-    for (const Link& link : voter_links(reports, *membership))
-      check_link(link, ServerFindings(reports[link.reporter], link.reporter, findings));
+    check_links(reports, *membership, findings);
   }
   const Baseline baseline = baseline_of(reports);
   for (size_t i = 0; i < reports.size(); ++i) {
