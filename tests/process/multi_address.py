@@ -14,6 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble
+from harness.servers import is_apache
 from harness.wire import Closed, Session, create_body
 
 from partition import Network, enter_namespaces, host, sh
@@ -82,6 +83,19 @@ class MultiAddress(ServerCase):
         self.network.cut_way(SECOND)
         ensemble = self.make().start(wait=False)
         self.serves(ensemble, "started")
+
+    def test_a_silent_network_breaks_no_link_and_delays_no_failover(self):
+        if is_apache(cases.options.server):
+            self.skipTest("Apache ZooKeeper does not probe its links")
+        self.network.cut_way(FIRST)
+        ensemble = self.make()
+        for member in ensemble:
+            member.settings["cnxTimeout"] = 600_000  # a dial that waits for the silent address never ends
+        self.serves(ensemble.start(wait=False), "started")
+        leader = ensemble.wait_leader()
+        ensemble.wait_for("closed quorum ports", lambda: ensemble[leader].words("srvr more").count("\tclosed\t") == COUNT - 1, SECONDS)
+        ensemble.kill(leader)
+        ensemble.wait_serving(*(set(ensemble.members) - {leader}), seconds=SECONDS)
 
     def test_the_ensemble_goes_on_by_the_other_address_when_the_one_in_use_dies(self):
         self.network.cut_way(FIRST)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <chrono>
+#include <utility>
 
 #include "protocol/errands/address_race.h"
 #include "protocol/errands/resolver.h"
@@ -17,6 +18,9 @@ namespace {
 
 // Well below the time that a named successor has to open its port.
 constexpr auto kFallbackDelay = std::chrono::milliseconds(50);
+// The wait after a refusal is counted in retries, so that a pause of the process does not use it up.
+constexpr auto kRefusedRetryInterval = std::chrono::milliseconds(25);
+constexpr int64_t kRefusedRetries = 20;
 
 }  // namespace
 
@@ -27,6 +31,8 @@ struct Dial::Way {
   errands::Resolver::Endpoints endpoints;
   asio::steady_timer next_lookup;
   bool is_fallback = false;
+  bool has_failed = false;
+  bool awaits_retry = false;
 };
 
 std::shared_ptr<Dial> Dial::start(asio::io_context& io, const std::vector<PeerAddress>& addresses,
@@ -48,7 +54,9 @@ void Dial::begin(const std::vector<PeerAddress>& addresses, int64_t timeout_ms) 
   }
   deadline_.expires_after(std::chrono::milliseconds(timeout_ms));
   deadline_.async_wait([self = shared_from_this()](const error_code& stopped) {
-    if (!stopped) self->finish(asio::error::timed_out, tcp::socket(self->io_));
+    if (stopped) return;
+    const error_code reason = self->retries_left_ ? self->reason_ : error_code(asio::error::timed_out);
+    self->finish(reason, tcp::socket(self->io_));
   });
   open_ways_ = addresses.size();
   for (const PeerAddress& address : addresses) {
@@ -109,15 +117,39 @@ void Dial::resolve_again(Way& way, const PeerAddress& address) {
 void Dial::connect(Way& way, const std::vector<tcp::endpoint>& endpoints) {
   way.endpoints = endpoints;
   const auto done = [self = shared_from_this(), &way](const error_code& error, tcp::socket socket) {
-    // A new leader is about to open its port, so the caller must try again soon.
-    const bool is_final = !error || (way.is_fallback && error == asio::error::connection_refused);
-    is_final ? self->finish(error, std::move(socket)) : self->failed(error);
+    self->take_result(way, error, std::move(socket));
   };
   way.cancel_race = errands::race_addresses(io_.get_executor(), endpoints, done);
 }
 
+void Dial::take_result(Way& way, const error_code& error, tcp::socket socket) {
+  const bool is_refused = error == asio::error::connection_refused;
+  // A new leader is about to open its port, so the caller must try again soon.
+  if (!error || (way.is_fallback && is_refused)) return finish(error, std::move(socket));
+  way.awaits_retry = is_refused;
+  if (is_refused && !retries_left_) {
+    // A distant host gets two more round trips.
+    const auto taken = std::chrono::steady_clock::now() - began_;
+    retries_left_ = kRefusedRetries + 2 * (taken / kRefusedRetryInterval);
+    retry_refused_later();
+  }
+  if (!std::exchange(way.has_failed, true)) failed(error);
+}
+
+void Dial::retry_refused_later() {
+  retry_timer_.expires_after(kRefusedRetryInterval);
+  retry_timer_.async_wait([self = shared_from_this()](const error_code& stopped) {
+    if (stopped || !self->done_) return;
+    if (--*self->retries_left_ < 0) return self->finish(self->reason_, tcp::socket(self->io_));
+    for (const auto& way : self->ways_) {
+      if (std::exchange(way->awaits_retry, false)) self->connect(*way, way->endpoints);
+    }
+    self->retry_refused_later();
+  });
+}
+
 void Dial::failed(const error_code& error) {
-  if (!reason_ || reason_ == asio::error::connection_refused) reason_ = error;
+  if (!reason_ || error == asio::error::connection_refused) reason_ = error;
   if (--open_ways_ == 0) try_fallback();
   if (open_ways_ == 0) finish(reason_, tcp::socket(io_));
 }
@@ -138,6 +170,7 @@ void Dial::cancel() {
   done_ = nullptr;
   deadline_.cancel();
   fallback_timer_.cancel();
+  retry_timer_.cancel();
   for (const auto& way : ways_) {
     way->resolver.cancel();
     way->next_lookup.cancel();

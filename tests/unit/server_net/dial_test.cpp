@@ -3,6 +3,8 @@
 #include <catch2/catch.hpp>
 #include <future>
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include "loop.h"
 #include "protocol/errands/address_race.h"
@@ -62,6 +64,31 @@ TEST_CASE("a silent address of a name hides neither the refusal of another nor i
   errands::race_addresses(io.get_executor(), {closed.local_endpoint(), silent.local_endpoint()},
                           [&](const auto& failure, const tcp::socket&) { result = failure; });
   io.run_one();
+  const bool opens = GENERATE(true, false);
+  if (opens) closed.listen();
+  io.run();
+  CHECK(result.value() == (opens ? 0 : ECONNREFUSED));
+}
+
+TEST_CASE("a silent network of a member hides neither the refusal in its other network nor its opening") {
+  using boost::asio::ip::make_address;
+  using boost::asio::ip::tcp;
+  boost::asio::io_context io;
+  tcp::acceptor silent(io, {make_address("127.0.0.2"), 0});
+  silent.listen(0);
+  tcp::socket queued(io);
+  queued.connect(silent.local_endpoint());
+  tcp::acceptor closed(io, tcp::v4());
+  closed.bind({make_address("127.0.0.3"), 0});
+  std::vector<PeerAddress> addresses{{"127.0.0.2", silent.local_endpoint().port()},
+                                     {"127.0.0.3", closed.local_endpoint().port()}};
+  if (GENERATE(false, true)) std::swap(addresses[0], addresses[1]);
+
+  boost::system::error_code result = boost::asio::error::in_progress;
+  const auto dial =
+      Dial::start(io, addresses, 600'000, [&](const auto& failure, const tcp::socket&) { result = failure; });
+  // Two lookups and one refusal take fewer handlers than this, and the whole wait takes more.
+  for (int i = 0; i < 10; ++i) io.run_one();
   const bool opens = GENERATE(true, false);
   if (opens) closed.listen();
   io.run();
