@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "protocol/jute/codec.h"
 #include "tests/sim/operator/deployment.h"
@@ -43,7 +45,9 @@ class VariantObserver final : public Observer {
     std::string variant;
     bool can_save = true;
     std::optional<std::string> saved = {};
-    bool needs_snapshot = false;  // its last one came because the leader's log began too late
+    bool needs_snapshot = false;               // its last one came because the leader's log began too late
+    std::optional<std::string> replaced = {};  // its previous variant, until it serves the new one
+    uint64_t life = 0;
   };
 
   using Observer::Observer;
@@ -75,13 +79,20 @@ class VariantObserver final : public Observer {
     Seat& seat = seats.at(server.id());
     save(server, seat);
     const std::string variant = variant_of(server.replica()->state());
+    // A received snapshot is in memory before it is durable, so a crash can bring the previous tree back.
+    const bool has_restarted = std::exchange(seat.life, server.life()) != server.life();
+    if (has_restarted && variant == seat.replaced) {
+      world_.coverage.insert("divergence: a crash undoes a replacement");
+      seat.variant = variant;
+    }
+    if (has_restarted || server.replica()->serving()) seat.replaced.reset();
     if (variant == seat.variant) return;
     require(variant == variant_of_quorum(), "D1", "s{} replaces its tree by one that no quorum has",
             server.id().value);
     require(seat.needs_snapshot || seat.saved == seat.variant, "D2", "s{} replaces its tree without a copy",
             server.id().value);
     world_.coverage.insert("divergence: a tree is replaced");
-    seat.variant = variant;
+    seat.replaced = std::exchange(seat.variant, variant);
   }
 
   void save(Server& server, Seat& seat) {

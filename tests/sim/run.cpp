@@ -236,12 +236,44 @@ class Run {
   void until(Instant end, const char* what, Done&& done) {
     while (!done()) {
       const bool is_in_time = step(end);
+      if (!is_in_time && stop_stranded_servers()) continue;
       if (!is_in_time && nemesis_->has_lost_quorum()) {
         world_.coverage.insert("reconfig: a quorum needs a lost disk");
         throw QuorumLost{};
       }
       require(is_in_time, "Z13", "{} ms after the last fault: {}", end.ms() - world_.knobs.safety_ms, what);
     }
+  }
+
+  // A removed server usually continues without a vote. These are the two documented cases in which it stays
+  // out. Null: it is a member, or has no such excuse.
+  const char* why_stranded(Server& server) const {
+    if (!server.up() || server.replica()->serving()) return nullptr;
+    if (world_.rules->configs().last().members.contains(server.id())) return nullptr;
+    const zab::EngineStatus engine = server.replica()->engine().status();
+    if (server.files().membership().members.size() == 1 && engine.configs().ignored_version() > 0 &&
+        engine.wait_reason().kind == zab::WaitReason::Kind::previous_voters_missing)
+      return "a removed server has files that list only itself";
+    const auto leads_earlier_epoch = [&engine](const auto& other) {
+      if (!other->up() || !other->replica()->serving()) return false;
+      const zab::EngineStatus theirs = other->replica()->engine().status();
+      return theirs.role() == zab::Role::leading && theirs.epochs().current < engine.epochs().accepted;
+    };
+    if (std::ranges::any_of(world_.servers, leads_earlier_epoch)) return "a removed server has a later epoch";
+    return nullptr;
+  }
+
+  // Plays the operator when the time is up. The other servers get no more time.
+  bool stop_stranded_servers() {
+    bool has_stopped = false;
+    for (const auto& server : world_.servers) {
+      const char* const reason = why_stranded(*server);
+      if (reason == nullptr) continue;
+      world_.coverage.insert(fmt::format("reconfig: {}", reason));
+      server->crash(false);
+      has_stopped = true;
+    }
+    return has_stopped;
   }
 
   size_t writes() const {

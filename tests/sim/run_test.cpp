@@ -85,6 +85,24 @@ TEST_CASE("divergence runs repair a minority, and keep all trees if no quorum ag
   CHECK(reached.contains("divergence: no quorum agrees"));
 }
 
+TEST_CASE("a server that crashes before a received snapshot is durable may return with its own tree") {
+  const RunResult result = run({.seed = 10008432, .divergence = true});
+  CHECK_FALSE(result.violation);
+  CHECK(result.coverage.contains("divergence: a crash undoes a replacement"));
+}
+
+TEST_CASE("a removed sole voter that could not write its files waits, and the members continue") {
+  const RunResult result = run({.seed = 10023032, .reconfigurations = true});
+  CHECK_FALSE(result.violation);
+  CHECK(result.coverage.contains("reconfig: a removed server has files that list only itself"));
+}
+
+TEST_CASE("a removed server that has accepted a later epoch stays out, and deposes no leader") {
+  const RunResult result = run({.seed = 9127563, .outages = true});
+  CHECK_FALSE(result.violation);
+  CHECK(result.coverage.contains("reconfig: a removed server has a later epoch"));
+}
+
 TEST_CASE("each mode gives the same hash twice") {
   for (const Mode& mode : all_modes()) {
     RunOptions options{.seed = 4};
