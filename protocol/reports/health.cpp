@@ -356,6 +356,7 @@ void check_one(const ServerReport& report, const ServerFindings& out) {
   check_certificates(report, out);
   if (report.scrub) check_storage(*report.scrub, out);
   check_ports(report.ports, out);
+  check_pending_addresses(report.ports, out);
   check_load(report, out);
   check_history(report, out);
   check_etcd(report, out);
@@ -682,6 +683,8 @@ std::string_view name_of(Condition condition) {
                                                                   "standalone",
                                                                   "not_voting",
                                                                   "membership_differs",
+                                                                  "members_ignored",
+                                                                  "address_change_pending",
                                                                   "unexamined",
                                                                   "low_disk",
                                                                   "low_memory",
@@ -767,6 +770,7 @@ std::vector<Finding> check_ensemble(const Reports& received, const std::optional
     check_one(reports[i], out);
     check_max_buffer(reports[i], reports, out);
     check_loopback(reports[i], reports, out);
+    check_ignored_members(reports[i], reports, out);
     if (membership) check_votes(reports[i], *membership, out);
     if (is_comparable(reports[i])) compare(reports[i], baseline, reports.size(), out);
   }

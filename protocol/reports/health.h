@@ -44,6 +44,8 @@ enum class Condition : uint8_t {
   standalone,
   not_voting,
   membership_differs,
+  members_ignored,
+  address_change_pending,
   unexamined,
   low_disk,
   low_memory,

@@ -13,20 +13,33 @@
 namespace paddock::reports {
 namespace {
 
-void check_link(const Link& link, const ServerFindings& out) {
-  if (link.state != Link::State::broken) return;
+bool ignores_line_of(const ServerReport& report, int64_t server) {
+  return std::ranges::count(report.ports.ignored.in_files, server, &MemberLine::server) > 0;
+}
+
+std::string remedy_for_link(const Link& link, const ServerReport& from) {
   const int64_t to = link.to.value;
-  out.add(
-      Condition::peer_unreachable, Severity::warning,
-      fmt::format("cannot reach server {} at {}", to, link.address),
-      fmt::format("cannot reach the {} port of server {} at {}: {}", link.port, to, link.address, link.cause),
-      link.own_address.empty()
-          ? "Both servers run. Check the firewall, DNS, and their certificates and logins before you stop "
-            "any voter."
-          : fmt::format(
-                "The server.{0} lines differ: server {0} has {1} for itself. Correct the line on server {2} "
-                "and send it SIGHUP, or check the route to that address.",
-                to, link.own_address, link.from.value));
+  if (ignores_line_of(from, to))
+    return fmt::format("That address is the stored one: server {} ignores its server.{} line.",
+                       link.from.value, to);
+  if (link.cause == kRefusedByLeader) {
+    return fmt::format(
+        "Publish that port, and remove any firewall rule that rejects it. If server {} cannot listen there, "
+        "its log gives the reason.{}",
+        to, link.own_address.empty() ? "" : " Its own line has " + link.own_address + ".");
+  }
+  if (!link.own_address.empty()) {
+    return fmt::format(
+        "The server.{0} lines differ: server {0} has {1} for itself. Correct the line on server {2} "
+        "and send it SIGHUP, or check the route to that address.",
+        to, link.own_address, link.from.value);
+  }
+  return "Both servers run. Check the firewall, DNS, and their certificates and logins before you stop any "
+         "voter.";
+}
+
+bool has_leader_or_leads(const ServerReport& report) {
+  return report.is_serving() && report.mode != "read-only" && report.mode != "standalone";
 }
 
 // "server 2", "servers 2, 3 and 4"
@@ -35,6 +48,19 @@ std::string servers_text(std::vector<int64_t> ids) {
   ids.pop_back();
   return ids.empty() ? fmt::format("server {}", last)
                      : fmt::format("servers {} and {}", fmt::join(ids, ", "), last);
+}
+
+// Lines with other voters than the stored ones could form a quorum that lacks a write.
+std::string remedy_without_leader(const ServerReport& report) {
+  std::vector<int64_t> ids;
+  if (report.membership) {
+    for (const auto& entry : report.membership->members) ids.push_back(entry.first.value);
+  }
+  return fmt::format(
+      "If those servers have moved and no leader is left, list all members{} in each zoo.cfg, set "
+      "reconfigEnabled=false on all servers, and restart them. That loses no write, but do not do it on a "
+      "copy of an ensemble. See docs/troubleshooting.md#the-servers-ignore-new-addresses.",
+      ids.empty() ? "" : fmt::format(" ({})", servers_text(ids)));
 }
 
 // A server without a leader advises starting all that it does not hear (server/replica/wait_advice.cpp).
@@ -72,8 +98,16 @@ std::vector<ServerReport> cross_checked(const std::vector<ServerReport>& reports
 
 void check_links(const std::vector<ServerReport>& reports, const zab::Membership& membership,
                  std::vector<Finding>& findings) {
-  for (const Link& link : voter_links(reports, membership))
-    check_link(link, ServerFindings(reports[link.reporter], link.reporter, findings));
+  for (const Link& link : voter_links(reports, membership)) {
+    if (link.state != Link::State::broken) continue;
+    const ServerReport& from = reports[link.reporter];
+    const ServerFindings out(from, link.reporter, findings);
+    out.add(Condition::peer_unreachable, Severity::warning,
+            fmt::format("cannot reach server {} at {}", link.to.value, link.address),
+            fmt::format("cannot reach the {} port of server {} at {}: {}", link.port, link.to.value,
+                        link.address, link.cause),
+            remedy_for_link(link, from));
+  }
 }
 
 // A proxy may forward to ports on loopback.
@@ -83,6 +117,50 @@ void check_loopback(const ServerReport& report, const std::vector<ServerReport>&
   if (!loopback || is_reached_by_peer(reports, report)) return;
   out.add(Condition::peer_ports_on_loopback, Severity::warning, "peer ports on loopback", loopback->problem,
           loopback->remedy);
+}
+
+void check_pending_addresses(const PortsReport& ports, const ServerFindings& out) {
+  for (const PendingAddress& change : ports.pending_addresses) {
+    const std::string cause = change.has_old_failed ? "nothing accepts connections there yet"
+                                                    : "that server still answers at " + change.from;
+    const std::string step = change.has_old_failed
+                                 ? "Start it at the new address, and check DNS and the firewall"
+                                 : "Stop it at the old address, and start it at the new one";
+    out.add(
+        Condition::address_change_pending, Severity::warning,
+        fmt::format("the new address of server {} is pending", change.server),
+        fmt::format("has not applied the new address {} of server {}, because {}", change.to, change.server,
+                    cause),
+        fmt::format("{}. To cancel the change, restore the server.{} line and reload. A restart applies the "
+                    "new line without these checks.",
+                    step, change.server));
+  }
+}
+
+void check_ignored_members(const ServerReport& report, const std::vector<ServerReport>& reports,
+                           const ServerFindings& out) {
+  const IgnoredMembers& ignored = report.ports.ignored;
+  if (!ignored.in_data.empty() && !has_leader_or_leads(report)) {
+    out.add(
+        Condition::members_ignored, Severity::warning, "not among the stored members",
+        "is not among the members in its data, and ignores them because its server.N lines share no address "
+        "with them: " +
+            member_lines_text(ignored.in_data),
+        "If it was removed from its ensemble, do not force recovery: stop it, or add the lines of the "
+        "members to its zoo.cfg and restart it. If it is a copy, see "
+        "docs/backup.md#copy-an-ensemble-for-staging.");
+  }
+  const auto uses_failed_address = [&report](const ProbeReport& probe) {
+    return probe.result == ProbeReport::Result::failed && ignores_line_of(report, probe.server);
+  };
+  if (ignored.in_files.empty()) return;
+  if (has_leader_or_leads(report) && std::ranges::none_of(report.ports.probes, uses_failed_address)) return;
+  out.add(Condition::members_ignored, Severity::warning, "ignores server.N lines",
+          "ignores these lines, because the members in its data take precedence: " +
+              member_lines_text(ignored.in_files),
+          std::ranges::any_of(reports, has_leader_or_leads)
+              ? "If those servers have moved, register each new line with `paddock reconfig -add`."
+              : remedy_without_leader(report));
 }
 
 }  // namespace paddock::reports

@@ -16,4 +16,10 @@ void check_links(const std::vector<ServerReport>& reports, const zab::Membership
 void check_loopback(const ServerReport& report, const std::vector<ServerReport>& reports,
                     const ServerFindings& out);
 
+void check_pending_addresses(const PortsReport& ports, const ServerFindings& out);
+// Ignored lines are usual where a tool writes zoo.cfg. So they are a finding only if the server does not
+// serve, or cannot reach a member whose line it ignores.
+void check_ignored_members(const ServerReport& report, const std::vector<ServerReport>& reports,
+                           const ServerFindings& out);
+
 }  // namespace paddock::reports

@@ -43,11 +43,12 @@ bool has_wrong_quorum_port(const ServerReport& from, const ServerReport& to, Ser
 
 // Empty unless the probe proves that the link is broken.
 std::string link_failure(const ProbeReport& probe, const ServerReport& from, const ServerReport& to) {
+  const bool is_closed = probe.result == ProbeResult::closed || probe.cause == kRefusedByLeader;
+  if (is_closed && has_wrong_quorum_port(from, to, ServerId{probe.server}))
+    return "that server would lead on another port";
   if (probe.result == ProbeResult::failed && ran_before(to, probe, kReportSkewMs)) return probe.cause;
   if (met_other_process(probe, to) && ran_before(to, probe, kLastingFailureMs))
     return "another server answers there";
-  if (probe.result == ProbeResult::closed && has_wrong_quorum_port(from, to, ServerId{probe.server}))
-    return "that server would lead on another port";
   return "";
 }
 

@@ -1,5 +1,7 @@
 #include "protocol/reports/port_report.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <initializer_list>
@@ -19,6 +21,9 @@ constexpr std::string_view kPeerPortsLine = "Etcd keys open to: peer ports";
 constexpr std::string_view kProbeLine = "Peer probe: ";
 constexpr std::string_view kProcessLine = "Peer process: ";
 constexpr std::string_view kLoopbackLine = "Peer ports on loopback: ";
+constexpr std::string_view kPendingAddressLine = "Pending address: ";
+constexpr std::string_view kIgnoredInFilesLine = "Ignored in files: ";
+constexpr std::string_view kIgnoredInDataLine = "Ignored in data: ";
 constexpr std::array<std::string_view, 4> kProbeResults = {"unknown", "open", "closed", "failed"};
 constexpr size_t kMaxFieldBytes = 256;
 constexpr size_t kMaxSentenceBytes = 512;
@@ -77,6 +82,35 @@ void parse_peer_line(std::string_view line, PortsReport& report) {
   }
 }
 
+void append_address_lines(const PortsReport& report, std::string& text) {
+  for (const PendingAddress& change : report.pending_addresses) {
+    append_fields(
+        text, kPendingAddressLine,
+        {std::to_string(change.server), change.from, change.to, change.has_old_failed ? "failed" : "open"},
+        kMaxSentenceBytes);
+  }
+  const auto append_members = [&text](std::string_view key, const std::vector<MemberLine>& lines) {
+    for (const MemberLine& line : lines)
+      append_fields(text, key, {std::to_string(line.server), line.value}, kMaxSentenceBytes);
+  };
+  append_members(kIgnoredInFilesLine, report.ignored.in_files);
+  append_members(kIgnoredInDataLine, report.ignored.in_data);
+}
+
+void parse_address_line(std::string_view line, PortsReport& report) {
+  if (const auto change = fields_after(kPendingAddressLine, line); change.size() >= 4) {
+    if (const auto server = parse_number(change[0]))
+      report.pending_addresses.push_back({*server, change[1], change[2], change[3] == "failed"});
+  }
+  const auto parse_member = [line](std::string_view key, std::vector<MemberLine>& lines) {
+    const auto fields = fields_after(key, line);
+    if (fields.size() < 2) return;
+    if (const auto server = parse_number(fields[0])) lines.push_back({*server, fields[1]});
+  };
+  parse_member(kIgnoredInFilesLine, report.ignored.in_files);
+  parse_member(kIgnoredInDataLine, report.ignored.in_data);
+}
+
 }  // namespace
 
 std::vector<CertificateReport> most_urgent_certificates(std::vector<CertificateReport> all) {
@@ -98,6 +132,13 @@ std::vector<CertificateReport> most_urgent_certificates(std::vector<CertificateR
   return urgent;
 }
 
+std::string member_lines_text(const std::vector<MemberLine>& lines) {
+  std::string text;
+  for (const MemberLine& line : lines)
+    text += fmt::format("{}server.{}={}", text.empty() ? "" : ", ", line.server, line.value);
+  return text;
+}
+
 std::string ports_text(const PortsReport& report) {
   std::string text;
   for (const PortReport& port : report.list) {
@@ -112,6 +153,7 @@ std::string ports_text(const PortsReport& report) {
   if (report.etcd_key_routes.local_backups) text.append(kLocalBackupsLine).push_back('\n');
   if (report.etcd_key_routes.peer_ports) text.append(kPeerPortsLine).push_back('\n');
   append_peer_lines(report, text);
+  append_address_lines(report, text);
   return text;
 }
 
@@ -128,6 +170,7 @@ PortsReport parse_ports(std::string_view text) {
     if (line == kLocalBackupsLine) report.etcd_key_routes.local_backups = true;
     if (line == kPeerPortsLine) report.etcd_key_routes.peer_ports = true;
     parse_peer_line(line, report);
+    parse_address_line(line, report);
   }
   return report;
 }

@@ -1,5 +1,5 @@
-// A server reports its ports, its certificates and its probes of the other voters' ports with these values,
-// as lines of `srvr more`. Pure.
+// A server reports its ports, its certificates, its probes of the other voters' ports and the addresses that
+// it does not use with these values, as lines of `srvr more`. Pure.
 #pragma once
 
 #include <cstdint>
@@ -56,6 +56,9 @@ inline constexpr std::string_view kPeerPortsRemedy =
 // Probes must fail for this long before they count.
 inline constexpr int64_t kLastingFailureMs = 10'000;
 
+// The cause of a failed probe of a quorum port. Only a follower's may be closed.
+inline constexpr std::string_view kRefusedByLeader = "Connection refused, although it is the elected leader";
+
 // Whether a voter can connect to one port of another voter. links.h draws the conclusions.
 struct ProbeReport {
   enum class Result : uint8_t {
@@ -86,6 +89,25 @@ struct LoopbackReport {
   std::string remedy{};
 };
 
+// A reload has given another member a new address, and the reporting server still uses the old one.
+struct PendingAddress {
+  int64_t server = 0;
+  std::string from{};  // "zk2:3888"
+  std::string to{};
+  bool has_old_failed = false;  // so the change waits only for the new address
+};
+
+struct MemberLine {
+  int64_t server = 0;
+  std::string value{};  // of server.N
+};
+
+// What a start with reconfigEnabled has ignored (server/zab/membership/stored_configs.h).
+struct IgnoredMembers {
+  std::vector<MemberLine> in_files{};  // the data has a later configuration without these lines
+  std::vector<MemberLine> in_data{};   // a whole configuration; only if the reporting server is not in it
+};
+
 struct PortsReport {
   std::vector<PortReport> list{};
   // Each store lists the certificate that expires first, and up to seven more that expire soon.
@@ -94,10 +116,15 @@ struct PortsReport {
   std::vector<ProbeReport> probes{};
   std::optional<PeerProcess> process{};
   std::optional<LoopbackReport> loopback{};
+  std::vector<PendingAddress> pending_addresses{};
+  IgnoredMembers ignored{};
 };
 
 // Selects PortsReport::certificates from all that a server has loaded, the most urgent first.
 std::vector<CertificateReport> most_urgent_certificates(std::vector<CertificateReport> all);
+
+// "server.1=zk1:2888:3888:participant, server.2=..."
+std::string member_lines_text(const std::vector<MemberLine>& lines);
 
 std::string ports_text(const PortsReport& report);
 // Accepts any text, and skips the lines that it does not understand.

@@ -8,8 +8,6 @@
 #include <numeric>
 #include <utility>
 
-#include "protocol/reports/links.h"
-
 namespace paddock::reports {
 namespace {
 
@@ -42,16 +40,17 @@ bool takes_part_in_votes(const ServerReport& report) {
          (report.mode == "leader" || report.mode == "follower");
 }
 
-// The servers that remain keep their `leader`. Without it they need a quorum whose links work in both
-// directions, because any of them may have the longest log.
-size_t tolerated_despite(const std::vector<Link>& broken, const zab::Membership& membership,
-                         std::set<ServerId> up, std::optional<ServerId> leader) {
+// The fewest failures among `up` that end the service; 0 if they cannot serve now. The servers that remain
+// keep their `leader`. Without it they need a quorum whose links work in both directions, because any of them
+// may have the longest log.
+size_t failures_to_outage(const std::vector<Link>& broken, const zab::Membership& membership,
+                          std::set<ServerId> up, std::optional<ServerId> leader) {
   constexpr size_t kMaxSearchedVoters = 13;
   if (broken.empty() || up.size() > kMaxSearchedVoters) {
     for (const Link& link : broken) {
       if (up.contains(link.from)) up.erase(link.to);  // gives a lower bound
     }
-    return tolerated_failures(membership, up);
+    return membership.is_quorum(up) ? tolerated_failures(membership, up) + 1 : 0;
   }
   const std::vector<ServerId> ids(up.begin(), up.end());
   std::vector<bool> serves(size_t{1} << ids.size());  // the index has a bit for each server that remains
@@ -71,7 +70,53 @@ size_t tolerated_despite(const std::vector<Link>& broken, const zab::Membership&
     serves[bits] = has_serving_part || (has_leader && membership.is_quorum(left));
     if (!serves[bits]) fewest = std::min(fewest, ids.size() - left.size());
   }
-  return std::max<size_t>(fewest, 1) - 1;
+  return fewest;
+}
+
+size_t tolerated_despite(const std::vector<Link>& broken, const zab::Membership& membership,
+                         const std::set<ServerId>& up, std::optional<ServerId> leader) {
+  return std::max<size_t>(failures_to_outage(broken, membership, up, leader), 1) - 1;
+}
+
+enum class VoterPresence : uint8_t { up, away, in_doubt };
+
+// The caller's own failure to reach a voter proves nothing, because a firewall may guard the client port. The
+// voter is away if all others fail too. Their successes count only if they are later than the caller's
+// attempt.
+VoterPresence presence_by_probes(const std::vector<ServerReport>& reports, ServerId id, int64_t waited_ms) {
+  VoterPresence presence = VoterPresence::up;
+  for (const ServerReport& report : reports) {
+    bool is_probed = false;
+    bool has_failed = false;
+    bool has_answered = false;
+    for (const ProbeReport& probe : report.ports.probes) {
+      if (probe.server != id.value) continue;
+      const bool is_fresh = probe.age_ms < waited_ms;
+      is_probed = true;
+      has_failed |= probe.result == ProbeReport::Result::failed || (is_fresh && !probe.cause.empty());
+      has_answered |= is_fresh && probe.result != ProbeReport::Result::unknown;
+    }
+    if (!is_probed) continue;
+    if (!has_failed && has_answered) return VoterPresence::up;
+    if (presence != VoterPresence::in_doubt)
+      presence = has_failed ? VoterPresence::away : VoterPresence::in_doubt;
+  }
+  return presence;
+}
+
+VoterPresence presence_of(const std::vector<ServerReport>& reports, ServerId id, int64_t waited_ms) {
+  const auto found = std::ranges::find(reports, std::optional(id.value), &ServerReport::id);
+  const ServerReport* const own = found == reports.end() ? nullptr : &*found;
+  if (own != nullptr && (own->is_serving() || (own->responded && !own->is_listening)))
+    return takes_part_in_votes(*own) && !own->drained ? VoterPresence::up : VoterPresence::away;
+  for (const ServerReport& report : reports) {
+    if (report.learners)
+      return std::ranges::count(*report.learners, id.value) > 0 ? VoterPresence::up : VoterPresence::away;
+  }
+  if (own != nullptr && own->is_listening) return VoterPresence::up;
+  const VoterPresence presence = presence_by_probes(reports, id, waited_ms);
+  const bool was_asked = own != nullptr && own->source == ServerReport::Source::server;
+  return presence == VoterPresence::in_doubt && !was_asked ? VoterPresence::up : presence;
 }
 
 }  // namespace
@@ -157,6 +202,35 @@ std::optional<FaultTolerance> fault_tolerance(const std::vector<ServerReport>& r
           std::min(tolerance.failures, tolerated_despite(broken, *report.membership, up, leader));
   }
   return tolerance;
+}
+
+StopCheck check_stop(const std::vector<ServerReport>& reports, const std::optional<zab::Membership>& known,
+                     ServerId server, int64_t waited_ms) {
+  const std::optional<zab::Membership> membership = membership_in_force(reports, known);
+  StopCheck check;
+  if (!membership || !membership->is_voter(server)) return check;
+  std::set<ServerId> remaining;
+  std::set<ServerId> certain;
+  for (const auto& [id, member] : membership->members) {
+    if (member.observer || id == server) continue;
+    const VoterPresence presence = presence_of(reports, id, waited_ms);
+    if (presence == VoterPresence::away) check.away.push_back(id.value);
+    if (presence != VoterPresence::away) remaining.insert(id);
+    if (presence == VoterPresence::up) certain.insert(id);
+  }
+  std::optional<ServerId> leader;
+  for (const ServerReport& report : reports) {
+    if (takes_part_in_votes(report) && report.mode == "leader") leader = ServerId{report.id.value_or(0)};
+  }
+  std::vector<Link> broken = voter_links(reports, *membership);
+  std::erase_if(broken, [&remaining](const Link& link) {
+    return link.state != Link::State::broken || !remaining.contains(link.from) ||
+           !remaining.contains(link.to);
+  });
+  check.keeps_quorum = failures_to_outage(broken, *membership, remaining, leader) > 0;
+  check.is_pending = check.keeps_quorum && failures_to_outage(broken, *membership, certain, leader) == 0;
+  if (!check.keeps_quorum && membership->is_quorum(remaining)) check.broken = std::move(broken);
+  return check;
 }
 
 std::string tolerance_text(const FaultTolerance& tolerance) {

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "protocol/reports/links.h"
 #include "protocol/reports/server_report.h"
 
 namespace paddock::reports {
@@ -42,6 +44,20 @@ struct FaultTolerance {
 // has a leader, and while a voter's report is pending.
 std::optional<FaultTolerance> fault_tolerance(const std::vector<ServerReport>& reports,
                                               const std::optional<zab::Membership>& known);
+
+struct StopCheck {
+  bool keeps_quorum = true;
+  // The result depends on a voter that did not respond, and that the others have not probed since.
+  bool is_pending = false;
+  std::vector<int64_t> away{};  // the other voters that are down or drained, or whose disks hang
+  std::vector<Link> broken{};   // between the remaining voters, if those would otherwise be a quorum
+};
+
+// Whether the other voters can serve without `server`, by the rule of fault_tolerance(). Only evidence counts
+// against the stop: unchecked links work, and a voter that nobody can examine runs. `waited_ms` is the time
+// since the caller's first attempt.
+StopCheck check_stop(const std::vector<ServerReport>& reports, const std::optional<zab::Membership>& known,
+                     ServerId server, int64_t waited_ms);
 
 // "3 of 3 voters are up. The ensemble tolerates 1 failure." Broken and unchecked links follow.
 std::string tolerance_text(const FaultTolerance& tolerance);

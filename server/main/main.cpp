@@ -392,7 +392,8 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
                               {"last_logged", logging::hex(recovered.last_logged.value)},
                               {"replayed", recovered.tail.size()}});
 
-  const StartRecord start{now().monotonic.ms() - began.ms(), static_cast<int64_t>(recovered.tail.size())};
+  const StartRecord start{now().monotonic.ms() - began.ms(), static_cast<int64_t>(recovered.tail.size()),
+                          ignored_members(settings, *state, recovered)};
   replica::ReplicaOptions options = settings.replica;
   std::unique_ptr<history::SegmentSet> files = awaits_disk ? nullptr : open_history(settings, recovered);
   if (files) options.history = replica::HistoryOptions{files->resume_point()};

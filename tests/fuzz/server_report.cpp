@@ -21,6 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   reports::complete_from_leader(reports);
   reports::summary_of(reports, reports::check_ensemble(reports, reports.front().membership));
   reports::fault_tolerance(reports, reports.front().membership);
+  reports::check_stop(reports, reports.front().membership, ServerId{1}, 1000);
   std::vector<reports::Replica> replicas(reports.size());
   for (size_t i = 0; i < replicas.size(); ++i) {
     replicas[i].index = i;

@@ -4,9 +4,9 @@ import threading
 
 
 class Proxy:
-    def __init__(self, target):
+    def __init__(self, target, listen=("127.0.0.1", 0)):
         self._target = target
-        self._listener = socket.create_server(("127.0.0.1", 0))
+        self._listener = socket.create_server(listen)
         self._lock = threading.Lock()
         self._pairs = set()
         self._refusing = False
@@ -18,7 +18,7 @@ class Proxy:
 
     @property
     def address(self):
-        return "127.0.0.1:%d" % self._listener.getsockname()[1]
+        return "%s:%d" % self._listener.getsockname()
 
     def _connect(self):
         return socket.create_connection(self._target)

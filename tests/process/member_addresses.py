@@ -5,6 +5,8 @@
 
 It runs in its own namespaces, as stale_names.py does.
 """
+import contextlib
+import re
 import signal
 import socket
 import subprocess
@@ -78,14 +80,49 @@ class Reload(cases.ServerCase):
         self.make(keys.quorum_settings("old") | {"sslQuorum": "true"})[3].settings |= keys.quorum_settings("new")
         self.replace_machine(3)
 
-    def test_a_change_waits_until_the_member_stops_and_a_later_reload_replaces_it(self):
+    def health(self, member):
+        done = subprocess.run([cases.options.shell, "-s", f"127.0.0.1:{member.port}", "health", "--verbose"],
+                              capture_output=True, text=True, timeout=WAIT_S, check=False)
+        return done.stdout + done.stderr
+
+    def test_a_change_waits_until_the_member_has_moved_and_a_later_reload_replaces_it(self):
         ensemble = self.make().start()
         for address in ("127.0.2.8", "127.0.2.9"):
-            reload(ensemble[2], self.moved_line(1, address))
+            line = self.moved_line(1, address)
+            reload(ensemble[2], line)
             ensemble[2].wait_logged(f"event=setting_deferred key=server.1 to=.{address}.*still answers at 127.0.0.1", WAIT_S)
-        self.assertIn("server.1=127.0.0.1:", ensemble[2].words("conf"))
+        self.assertRegex(self.health(ensemble[2]), r"new address 127.0.2.9:\d+ of server 1, because that server still answers at 127.0.0.1")
         ensemble.kill(1)
+        self.wait_for("the other cause", lambda: "nothing accepts connections there yet" in self.health(ensemble[2]))
+        reload(ensemble[2], line)
+        self.assertIn("server.1=127.0.0.1:", ensemble[2].words("conf"))
+        ensemble[1].settings |= line
+        ensemble.start(1, wait=False)
         ensemble[2].wait_logged("event=setting_changed key=server.1 from=.127.0.0.1.*to=.127.0.2.9", WAIT_S)
+        self.assertNotIn("new address", self.health(ensemble[2]))
+
+    def test_a_deferred_change_does_not_apply_in_an_outage_and_the_old_line_cancels_it(self):
+        ensemble = self.make({"cnxTimeout": 500}).start()
+        originals = {member: dict(member.settings) for member in ensemble}
+        for member in ensemble:
+            others = [number for number in NUMBERS if number != member.number]
+            reload(member, self.moved_line(others[0], SILENT) | self.moved_line(others[1], REFUSING))
+            member.wait_logged("(?s)(event=setting_deferred.*){2}", WAIT_S)
+        peer_ports = [port for n in NUMBERS for port in ensemble[n].settings[f"server.{n}"].split(":")[1:]]
+        with contextlib.ExitStack() as outage:
+            # The rule for local addresses would otherwise come first.
+            sh("ip rule add pref 20 lookup local", "ip rule del pref 0")
+            for port in peer_ports:
+                sh(f"ip rule add pref 10 ipproto tcp dport {port} blackhole")
+                outage.callback(sh, "ip rule del pref 10")
+            self.wait_for("failed checks", lambda: all(len(re.findall(r"Pending address: .*failed", member.words("srvr more"))) == 2
+                                                       for member in ensemble), WAIT_S)
+        for member in ensemble:
+            self.wait_for("answers", lambda member=member: len(re.findall(r"Pending address: .*open", member.words("srvr more"))) == 2, WAIT_S)
+            reload(member, originals[member])
+            self.assertNotIn("event=setting_changed", member.log_path.read_text())
+        self.assertNotIn("new address", self.health(ensemble[1]))
+        fail_over(ensemble)
 
     def test_a_line_that_had_the_address_of_another_member_is_corrected_although_that_one_answers(self):
         member = self.make()[3]

@@ -4,6 +4,8 @@
   reused_data.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
 """
 import contextlib
+import json
+import re
 import select
 import shutil
 import socket
@@ -150,6 +152,78 @@ class Staging(StagingCase):
         ensemble.kill(2)
         ensemble.start(1)[1].wait_logged(remark, 60)
         self.write(ensemble[1], "with-server-3")
+
+
+class Moved(StagingCase):
+    """A tool writes zoo.cfg at each start."""
+
+    def write_lines(self, member, lines, **more):
+        (member.directory / "zoo.cfg").unlink(missing_ok=True)
+        member.settings |= {f"server.{number}": line for number, line in lines.items()} | more
+
+    def wait_ignored(self, members):
+        """Returns the finding about the first member."""
+        def finding():
+            rows = self.paddock("-s", ",".join(f"127.0.0.1:{member.port}" for member in members), "-o", "json", "health", code=1)
+            return next((each for each in json.loads(rows.splitlines()[0])["findings"] if each["what"] == "members_ignored"), None)
+        members[0].wait_listening(members[0].address)
+        self.wait_for("the finding", finding)
+        return finding()
+
+    def reconfigure(self, ensemble, number, joining, leaving=None):
+        client = ensemble.client(number)
+        self.addCleanup(client.close)
+        self.addCleanup(client.stop)
+        client.reconfig(joining, leaving, None)
+        client.stop()
+
+    def move_two_and_follow_health(self, ensemble):
+        """Server 3 misses a write, and keeps its address."""
+        ensemble.kill(3)
+        self.write(ensemble[1], "kept")
+        ensemble.kill()
+        lines = ensemble.lines | {number: ensemble.lines[number].replace("127.0.0.1", "127.0.2.1", 1) for number in (1, 2)}
+        for member in ensemble:
+            self.write_lines(member, lines)
+        finding = self.wait_ignored([ensemble.start(1, wait=False)[1]])
+        self.assertIn(f"take precedence: server.1={lines[1]}, server.2={lines[2]}.", finding["text"])
+        key, value = re.search(r"set (\w+)=(\w+) on all servers, and restart them", finding["remedy"]).groups()
+        self.assertIn("list all members (servers 1, 2", finding["remedy"])
+        for stop, setting in ((ensemble.kill, value), (ensemble.stop, value), (ensemble.stop, "true"), (ensemble.kill, "true")):
+            stop()
+            for member in ensemble:
+                self.write_lines(member, lines, **{key: setting})
+            self.assert_all_hold(ensemble.start(), {"kept"})
+            for member in ensemble:
+                self.assertIn(f"server.2={lines[2]}", member.words("conf"))
+
+    def test_two_of_three_new_addresses_are_named_and_apply_without_a_leader(self):
+        self.move_two_and_follow_health(self.dynamic("ensemble").start())
+
+    def test_so_do_they_with_a_reconfiguration_at_the_end_of_the_log(self):
+        ensemble = self.dynamic("ensemble").start()
+        self.reconfigure(ensemble, 1, f"server.9=127.0.0.1:{free_port()}:{free_port()}:observer;{free_port()}")
+        self.move_two_and_follow_health(ensemble)
+
+    def test_a_removed_sole_voter_with_its_first_file_is_named_and_joins_with_the_lines_of_the_members(self):
+        ensemble = self.dynamic("ensemble", 1).start()
+        removed = ensemble[1]
+        for _ in range(2):
+            number = ensemble.add(cases.options.server, "observer", known=list(ensemble.lines))
+            ensemble.wait_serving(number)
+            self.reconfigure(ensemble, 1, ensemble.joining(number))
+            ensemble.wait_serving()
+        self.reconfigure(ensemble, 2, None, "1")
+        self.write(ensemble[2], "kept")
+        self.assert_all_hold(ensemble, {"kept"})
+        removed.terminate()
+        self.write_lines(removed, {})
+        finding = self.wait_ignored([removed.start()])
+        self.assertIn("do not force recovery: stop it, or add the lines of the members", finding["remedy"])
+        removed.terminate()
+        self.write_lines(removed, dict(re.findall(r"server\.(\d)=(\S+\d)", finding["text"])))
+        self.write(ensemble[2], "later")
+        self.assert_all_hold(ensemble.start(), {"kept", "later"})
 
 
 class Rehearsal(StagingCase):

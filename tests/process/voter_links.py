@@ -24,6 +24,7 @@ from harness.ensemble import APACHE, Ensemble
 from harness.etcd import fetch
 from harness.http import ask
 from harness.keys import Keys
+from harness.proxy import Proxy
 from harness.quorum_sasl import DEMANDS, digest_login
 from harness.servers import free_port
 from partition import Network, enter_namespaces, host, sh
@@ -278,6 +279,87 @@ class Hosts(LinkCase):
         ensemble.start()
         self.wait_health([ensemble[1]], lambda health: health.is_clean() and
                          [number for number in IDS if health.rows[number]["answer_ms"] is not None] == [1])
+
+
+class DrainCase(LinkCase):
+    def drain(self, member, code):
+        done = paddock([member], "drain", f"{member.address[0]}:{member.port}")
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stderr
+
+
+class Drain(DrainCase):
+    def test_the_leader_is_drained_only_after_the_link_between_its_followers_is_repaired(self):
+        ensemble = self.make()
+        for member in ensemble:
+            self.use_tls(member)
+        leader, (low, high) = ensemble[ensemble.start().wait_leader()], ensemble.followers()
+        rule = drop_rule(ensemble, high, low, "quorum")
+        sh(f"ip rule add {rule}")
+        self.wait_health(ensemble, lambda health: health.links("broken"))
+        self.assertIn(f"not drained: without it there is no quorum, because server {high} cannot reach server {low} at {host(low)}:",
+                      self.drain(leader, 1))
+        self.assertTrue(can_write([leader], PATIENCE_S))
+
+        sh(f"ip rule del {rule}")
+        self.wait_health(ensemble, Health.is_clean)
+        self.drain(leader, 0)
+        ensemble.kill(low)
+        self.assertIn(f"drained, but do not stop it: without it there is no quorum, because server {low} is missing", self.drain(leader, 1))
+        ensemble.start(low)
+        self.drain(leader, 0)
+        leader.kill()
+        self.assertTrue(can_write([ensemble[low], ensemble[high]], PATIENCE_S))
+
+
+class DrainUnderApache(DrainCase):
+    def test_a_follower_is_not_drained_while_the_other_is_drained_or_has_just_lost_power(self):
+        ensemble = self.make(kinds=[cases.options.server, cases.options.server, APACHE])
+        for member in ensemble:
+            member.settings |= {f"server.{n}": f"{member.settings[f'server.{n}']};{host(n)}:{ensemble[n].port}" for n in IDS}
+        ensemble.start().make_lead(3)
+        self.drain(ensemble[2], 0)
+        self.assertIn("because server 2 is missing or drained", self.drain(ensemble[1], 1))
+
+        self.addCleanup(network().heal)
+        network().cut(2, 1, 3)
+        ensemble.kill(2)
+        self.assertIn("because server 2 is missing or drained", self.drain(ensemble[1], 1))
+        network().heal()
+        ensemble.start(2)
+        self.drain(ensemble[1], 0)
+        ensemble.kill(1)
+        self.assertTrue(can_write([ensemble[2]], PATIENCE_S))
+
+
+class RefusedPort(LinkCase):
+    """The others reach server 2 through proxies, as if it ran in a container that publishes only its election port."""
+
+    def check_named_until_published(self, kind):
+        ensemble = Ensemble(self.directory, [cases.options.server, kind, cases.options.server], {"initLimit": 20, "preAllocSize": 1024})
+        self.addCleanup(ensemble.kill)
+
+        def publish(port):
+            number = int(port_of(ensemble, 2, port))
+            self.addCleanup(Proxy(("127.0.0.1", number), ("127.0.2.1", number)).close)
+        ensemble.initialize(1, 2)
+        ensemble[1].settings["server.2"] = ensemble[2].settings["server.2"].replace("127.0.0.1", "127.0.2.1") + f";127.0.0.1:{ensemble[2].port}"
+        running = [ensemble.start(2, wait=False)[2], ensemble[1]]
+        ensemble[2].wait_listening(("127.0.0.1", int(port_of(ensemble, 2, "election"))))
+        publish("election")
+        ensemble.start(1, wait=False)
+        finding = r"quorum port of server 2 at 127\.0\.2\.1:\d+: Connection refused, although it is the elected leader\. Publish that port"
+        self.wait_health(running, lambda health: re.search(finding, health.about("peer_unreachable")))
+        ensemble[1].wait_logged("event=peer_unreachable server=2 .*elected leader")
+        publish("quorum")
+        self.assertTrue(can_write(running, PATIENCE_S))
+        self.wait_health(running, lambda health: not health.links("broken"))
+
+    def test_the_quorum_port_of_an_elected_server_is_named_until_it_is_published(self):
+        self.check_named_until_published(cases.options.server)
+
+    def test_so_is_that_of_an_elected_apache_server(self):
+        self.check_named_until_published(APACHE)
 
 
 class MixedCase(LinkCase):

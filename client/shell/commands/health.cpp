@@ -148,7 +148,7 @@ ExitCode health(Shell& shell, const Arguments& arguments) {
     return shell.wrong_usage("--admin-port needs a port from 1 to 65535");
 
   const ConnectionOptions& options = shell.options().connection;
-  const Survey survey = survey_ensemble(given->hosts, shell);
+  const Survey survey = survey_ensemble(given->hosts, shell.options());
   std::vector<Finding> findings = reports::check_ensemble(survey.reports, survey.membership);
   const auto replicas =
       inspect_replicas(survey.reports, given->hosts, options, static_cast<uint16_t>(admin_port->value_or(0)));

@@ -9,10 +9,12 @@
 #include "client/shell/ensemble/balance_plan.h"
 #include "client/shell/ensemble/ensemble.h"
 #include "client/shell/ensemble/four_letter.h"
+#include "client/shell/ensemble/survey.h"
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/output/progress.h"
 #include "client/shell/shell.h"
+#include "protocol/reports/voters.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -45,14 +47,58 @@ std::optional<HostPort> server_in(Shell& shell, const std::string& text) {
 
 // --- drain
 
+std::string missing_voters_text(const std::vector<int64_t>& away) {
+  const bool is_one = away.size() == 1;
+  return fmt::format("{} {} missing or drained, or {} a hung disk", servers_text(away), is_one ? "is" : "are",
+                     is_one ? "has" : "have");
+}
+
 ExitCode tell_refusal(Shell& shell, const std::string& name, const ServerMaintenance& now) {
-  const bool is_one = now.away.size() == 1;
-  const std::string why =
-      now.away.empty()
-          ? "it is the only voter"
-          : fmt::format("without it there is no quorum, because {} {} missing or drained, or {} a hung disk",
-                        servers_text(now.away), is_one ? "is" : "are", is_one ? "has" : "have");
+  const std::string why = now.away.empty()
+                              ? "it is the only voter"
+                              : "without it there is no quorum, because " + missing_voters_text(now.away);
   return shell.fail(ExitCode::refused, fmt::format("{} is not drained: {}", name, why));
+}
+
+// The leader's own check knows neither the links between its followers, nor what has failed since an earlier
+// drain. An Apache leader has none.
+ExitCode judge_stop(Shell& shell, const std::string& name, const Survey& survey,
+                    const reports::StopCheck& check) {
+  const bool is_drained = survey.reports.front().drained;
+  const auto lists_learners = [](const reports::ServerReport& report) { return report.learners.has_value(); };
+  const bool leader_decides = !is_drained && std::ranges::any_of(survey.reports, lists_learners);
+  if (check.keeps_quorum) return ExitCode::ok;
+  if (check.broken.empty() && (check.away.empty() || leader_decides)) return ExitCode::ok;
+  std::string causes = check.away.empty() ? "" : missing_voters_text(check.away);
+  for (const reports::Link& link : check.broken) {
+    causes += fmt::format("{}server {} cannot reach server {} at {}", causes.empty() ? "" : ", and ",
+                          link.from.value, link.to.value, link.address);
+  }
+  return shell.fail(ExitCode::refused,
+                    fmt::format("{} is {}: without it there is no quorum, because {}. Repair that first; "
+                                "`paddock health` gives the cause",
+                                name, is_drained ? "drained, but do not stop it" : "not drained", causes));
+}
+
+ExitCode check_remaining_voters(Shell& shell, const HostPort& server, const std::string& name) {
+  // A probe starts within 5 s, and fails within another 5 s.
+  constexpr int64_t kProbePatienceMs = 12'000;
+  constexpr auto kSurveyInterval = std::chrono::milliseconds(500);
+  const auto target = shell.target_for({server});
+  if (!target) return shell.wrong_usage(target.fault().message);
+  ShellOptions options = shell.options();
+  static_cast<cli::Target&>(options) = *target;
+  const auto began = Clock::now();
+  while (!interrupt::requested()) {
+    const int64_t waited_ms = (Clock::now() - began) / std::chrono::milliseconds(1);
+    const Survey survey = survey_ensemble({server}, options);
+    const std::optional<int64_t> id = survey.reports.front().id;
+    if (!id) return ExitCode::ok;
+    const auto check = reports::check_stop(survey.reports, survey.membership, ServerId{*id}, waited_ms);
+    if (!check.is_pending || waited_ms >= kProbePatienceMs) return judge_stop(shell, name, survey, check);
+    std::this_thread::sleep_for(kSurveyInterval);
+  }
+  return shell.interrupted();
 }
 
 ExitCode tell_drained(Shell& shell, const std::string& name, const ServerMaintenance& now) {
@@ -94,9 +140,13 @@ ExitCode drain(Shell& shell, const Arguments& arguments) {
   if (!server) return ExitCode::usage;
   Attendance attendance(shell, *server);
   if (const ExitCode code = attendance.begin(arguments); code != ExitCode::ok) return code;
+  // A lack of permission, or a server without this command, is reported before the state of the ensemble.
+  const auto before = attendance.ask(MaintenanceTask::report);
+  if (!before && before.err != ErrorCode::connection_loss) return attendance.refuse(before.err);
+  const std::string& name = attendance.name();
+  if (const ExitCode code = check_remaining_voters(shell, *server, name); code != ExitCode::ok) return code;
   const auto patience = std::chrono::milliseconds(patience_ms->value_or(kDrainPatienceMs));
   const auto deadline = Clock::now() + patience + kEndOfDraining;
-  const std::string& name = attendance.name();
   const auto still_draining = [&](std::string_view why) {
     return fmt::format("{}: {} accepts no clients; `paddock undrain {}` returns it to service", why, name,
                        name);

@@ -211,8 +211,8 @@ using RelayedReports = std::map<int64_t, ServerReport>;
 
 // Appends a report for each of the `members` that has none.
 void add_members(const std::vector<HostPort>& given, const std::vector<zab::Member>& members,
-                 const RelayedReports& relayed, const Shell& shell, Survey& survey) {
-  const ConnectionOptions& options = shell.options().connection;
+                 const RelayedReports& relayed, const ShellOptions& shell, Survey& survey) {
+  const ConnectionOptions& options = shell.connection;
   // A server that does not respond is more likely one that the leader has not heard from either.
   std::vector<zab::Member> silent = members;
   std::erase_if(silent, [&relayed](const zab::Member& member) { return relayed.contains(member.id.value); });
@@ -230,7 +230,8 @@ void add_members(const std::vector<HostPort>& given, const std::vector<zab::Memb
     if (has_report(survey, members[i].id)) continue;
     const HostPort& address = addresses[i];
     const bool is_ambiguous = std::ranges::count(given, address) > 0 ||
-                              std::ranges::count(addresses, address) > 1 || !shell.admit_member(address);
+                              std::ranges::count(addresses, address) > 1 ||
+                              (!shell.profile.empty() && !shell.scope->admit_member(address));
     const auto found = relayed.find(id);
     ServerReport report;
     if (found != relayed.end()) {
@@ -313,8 +314,8 @@ bool have_all_responded(const std::vector<ServerReport>& all, const zab::Members
 
 }  // namespace
 
-Survey survey_ensemble(const std::vector<HostPort>& given, const Shell& shell) {
-  const ConnectionOptions& options = shell.options().connection;
+Survey survey_ensemble(const std::vector<HostPort>& given, const ShellOptions& shell) {
+  const ConnectionOptions& options = shell.connection;
   Survey survey{examine_servers(given, options), std::nullopt};
   const HostPort* relay = nullptr;
   for (size_t i = 0; i < given.size(); ++i) {

@@ -1,4 +1,4 @@
-// Collects the report of every server of an ensemble, for `paddock health`.
+// Collects the report of every server of an ensemble, for `paddock health` and `paddock drain`.
 //
 // The servers on the command line are asked directly. The other members report through the leader, so their
 // client ports need not be known or reachable. Without a leader, and for Apache ZooKeeper and older Paddock
@@ -19,7 +19,7 @@ struct Survey {
 };
 
 // Never fails: a server that does not respond has a report with an error. Requires: `given` is not empty.
-Survey survey_ensemble(const std::vector<HostPort>& given, const Shell& shell);
+Survey survey_ensemble(const std::vector<HostPort>& given, const ShellOptions& shell);
 
 // The client addresses of the members that the `given` servers report. No other server is contacted.
 // Returns nothing if none responds within the connect timeout.

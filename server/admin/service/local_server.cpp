@@ -8,6 +8,7 @@
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
 #include "protocol/client/keeper.h"
+#include "protocol/membership/member_directory.h"
 #include "server/admin/service/etcd_key_access.h"
 #include "server/logging/logger.h"
 #include "server/net/address_watch.h"
@@ -22,6 +23,16 @@ std::string random_instance() {
   std::random_device random;
   const uint32_t high = random();
   return fmt::format("{:08x}{:08x}", high, random());
+}
+
+// A later configuration may have taken up the lines of the files, or replaced the stored members.
+reports::IgnoredMembers still_ignored(reports::IgnoredMembers ignored, const zab::Configs& configs) {
+  std::erase_if(ignored.in_files, [&configs](const reports::MemberLine& line) {
+    const zab::Member* const member = configs.find(ServerId{line.server});
+    return member != nullptr && zab::server_line_of(*member) == line.value;
+  });
+  if (configs.committed().version > configs.ignored_version()) ignored.in_data.clear();
+  return ignored;
 }
 
 znode::Identities identities_of(const admin::Caller& caller) {
@@ -147,6 +158,7 @@ reports::ServerReport LocalServer::report() const {
   if (!parts_.settings.quorum) return report;
   const zab::Engine& engine = parts_.replica.engine();
   report.membership = engine.status().configs().committed();
+  report.ports.ignored = still_ignored(parts_.start.ignored_members, engine.status().configs());
   if (engine.status().phase() != zab::Phase::broadcast) return report;
   if (const auto backed = engine.status().confirmed_at())
     report.quorum_silent_ms = time.monotonic.ms() - backed->ms();

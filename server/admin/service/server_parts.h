@@ -47,10 +47,11 @@ class PeerStatus {
   virtual Traffic traffic() const = 0;
 };
 
-// What the start has cost.
+// What the start has cost and found.
 struct StartRecord {
   int64_t load_ms = 0;      // to load the stored state
   int64_t txns_loaded = 0;  // from the log, after the checkpoint
+  reports::IgnoredMembers ignored_members{};
 };
 
 struct ServerParts {

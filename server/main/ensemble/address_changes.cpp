@@ -27,8 +27,11 @@ struct AddressChanges::Change {
   zab::Member to;
   std::string key;
   boost::asio::steady_timer timer;
-  bool is_deferred = false;
-  bool was_mistaken = false;  // another member has the old address and keeps it
+  bool was_deferred = false;
+  bool is_logged = false;         // since the last reload
+  bool was_mistaken = false;      // another member has the old address and keeps it
+  bool has_old_failed = false;    // at the last check
+  bool has_new_accepted = false;  // before the current check of the old address
 };
 
 AddressChanges::AddressChanges(boost::asio::io_context& io, const PeerSettings& settings,
@@ -46,7 +49,7 @@ void AddressChanges::request(const std::vector<zab::Member>& members) {
     if (current == nullptr || *current == wanted) continue;
     // Frequent reloads must not keep restarting the check of a silent address.
     if (const auto same = earlier.find(wanted.id); same != earlier.end() && same->second->to == wanted) {
-      same->second->is_deferred = false;
+      same->second->is_logged = false;
       changes_.insert(*same);
       continue;
     }
@@ -59,6 +62,14 @@ void AddressChanges::request(const std::vector<zab::Member>& members) {
     for (const auto& entry : changes_) {
       if (entry.second->from.election == other.election) entry.second->was_mistaken = true;
     }
+  }
+}
+
+void AddressChanges::describe(reports::PortsReport& report) const {
+  for (const auto& [id, change] : changes_) {
+    if (!change->was_deferred) continue;
+    report.pending_addresses.push_back({id.value, text_of(open_ports(change->from).front()),
+                                        text_of(open_ports(change->to).front()), change->has_old_failed});
   }
 }
 
@@ -82,17 +93,37 @@ void AddressChanges::check(const std::shared_ptr<Change>& change) {
   if (engine_.phase() == zab::Phase::broadcast && engine_.leader() == change->to.id) return defer(change);
   net::Dial::start(io_, ports, connect_timeout_ms_,
                    [this, weak = std::weak_ptr(change)](const boost::system::error_code& error, const auto&) {
-                     const bool is_gone = error && error != boost::asio::error::no_descriptors;
-                     if (const auto waiting = weak.lock()) is_gone ? complete(waiting) : defer(waiting);
+                     const auto waiting = weak.lock();
+                     if (!waiting) return;
+                     if (!error || error == boost::asio::error::no_descriptors) return defer(waiting);
+                     if (!waiting->was_deferred) return complete(waiting);
+                     check_new_address(waiting, error == boost::asio::error::connection_refused);
                    });
 }
 
+// An outage can end between the checks of the two addresses. So a silent old address counts only if the new
+// one has accepted both before and after it. A refusal shows by itself that the network works.
+void AddressChanges::check_new_address(const std::shared_ptr<Change>& change, bool is_old_refused) {
+  change->has_old_failed = true;
+  const auto done = [this, weak = std::weak_ptr(change), is_old_refused](
+                        const boost::system::error_code& error, const auto&) {
+    const auto waiting = weak.lock();
+    if (!waiting) return;
+    const bool had_accepted = std::exchange(waiting->has_new_accepted, !error);
+    if (!error && (is_old_refused || had_accepted)) return complete(waiting);
+    check_after(waiting, error ? kOldAddressCheckMs : 0);
+  };
+  net::Dial::start(io_, open_ports(change->to), connect_timeout_ms_, done);
+}
+
 void AddressChanges::defer(const std::shared_ptr<Change>& change) {
+  change->was_deferred = true;
+  change->has_old_failed = change->has_new_accepted = false;
   check_after(change, kOldAddressCheckMs);
-  if (std::exchange(change->is_deferred, true)) return;
+  if (std::exchange(change->is_logged, true)) return;
   const std::string reason = fmt::format(
-      "server {} still answers at {}. The change applies when it has stopped there. If that is another "
-      "program, restart this server",
+      "server {} still answers at {}. The change applies when it has stopped there and runs at the new "
+      "address. If another program answers, restart this server",
       change->to.id.value, text_of(open_ports(change->from).front()));
   logging::warn(
       "setting_deferred",

@@ -1,6 +1,9 @@
 // AddressChanges: applies the addresses that a reload has given to other members. A change waits while the
 // member answers at its old address, because two machines would otherwise share its vote.
 //
+// A change that has once waited also needs the new address to accept a connection. It may be days old when
+// the old address falls silent, and a network outage must not replace working addresses by wrong ones.
+//
 // The check is a TCP connection without data, so it also works for Apache ZooKeeper, and counts a frozen
 // process as running.
 //
@@ -14,6 +17,7 @@
 #include <memory>
 #include <vector>
 
+#include "protocol/reports/port_report.h"
 #include "server/config/settings/settings.h"
 #include "server/zab/status.h"
 
@@ -28,6 +32,8 @@ class AddressChanges {
 
   // Replaces the changes that wait. Requires: `members` is a result of movable_members().
   void request(const std::vector<zab::Member>& members);
+  // Adds the changes that have been deferred.
+  void describe(reports::PortsReport& report) const;
 
  private:
   struct Change;
@@ -35,6 +41,7 @@ class AddressChanges {
   std::vector<net::PeerAddress> open_ports(const zab::Member& member) const;
   void check_after(const std::shared_ptr<Change>& change, int64_t delay_ms);
   void check(const std::shared_ptr<Change>& change);
+  void check_new_address(const std::shared_ptr<Change>& change, bool is_old_refused);
   void defer(const std::shared_ptr<Change>& change);
   void complete(const std::shared_ptr<Change>& change);
 

@@ -154,23 +154,40 @@ void LinkMonitor::check_election_port(ServerId id, Peer& peer) {
   if (!peer.is_connected) peer.answers_hello = false;
 }
 
+// Returns true if this server has tried to follow the peer for long. After each initLimit it elects the same
+// peer again, so a short interruption does not end the wait.
+bool LinkMonitor::track_awaited_leader(ServerId id, Peer& peer) const {
+  const zab::EngineStatus engine = engine_.status();
+  const bool is_in_discovery = engine.phase() == zab::Phase::discovery;
+  if (is_in_discovery && engine.leader() == id) {
+    peer.last_awaited = now_;
+    if (!peer.awaited_since) peer.awaited_since = now_;
+  }
+  const bool has_joined = !is_in_discovery && engine.role() != zab::Role::looking;
+  if (has_joined || now_ >= peer.last_awaited.plus_ms(kLinkIntervalMs)) peer.awaited_since.reset();
+  return peer.awaited_since && peer.last_awaited >= peer.awaited_since->plus_ms(kLinkIntervalMs);
+}
+
 void LinkMonitor::check_quorum_port(ServerId id, Peer& peer) {
   PortCheck& check = peer.quorum;
   const bool serves = last_served_ == now_;
+  const bool must_be_open = track_awaited_leader(id, peer);
   if (serves && engine_.status().leader() == id) return record({}, check);
   // Without a leader, any peer may have opened this port.
   const bool is_electing = !serves && (!peer.answers_hello || now_ < last_served_.plus_ms(kLinkIntervalMs));
   // Apache ZooKeeper sends no vote when it joins an established leader, so only time can end this.
   const bool may_try_to_lead = !peer.answers_hello && peer.votes_for_itself &&
                                now_ < last_without_leader_.plus_ms(init_limit_ms_ + kLinkIntervalMs);
-  if (is_electing || may_try_to_lead) {
+  if ((is_electing || may_try_to_lead) && !must_be_open) {
     check = {};
     check.due = now_.plus_ms(kAfterElectionMs);
   } else if (!check.probe) {
     if (now_ >= check.due) start_probe(id, peer, LinkDepth::connect, check);
-  } else if (const auto outcome = check.probe->outcome()) {
-    record(outcome->is_refused ? net::LinkProbe::Outcome{} : *outcome, check);
-    if (outcome->is_refused) check.result = LinkResult::closed;
+  } else if (auto outcome = check.probe->outcome()) {
+    const bool is_closed = outcome->is_refused && !must_be_open;
+    if (outcome->is_refused) outcome->failure = is_closed ? "" : std::string(reports::kRefusedByLeader);
+    record(std::move(*outcome), check);
+    if (is_closed) check.result = LinkResult::closed;
     if (check.failing_since) check.due = now_.plus_ms(kLinkRetryMs);
   }
 }

@@ -11,7 +11,9 @@
 // 3. A leader's quorum port is not probed by its followers. A peer that would log the probe can also have
 //    that port open after a lost election. If its last vote is for itself, it is spared for initLimit after
 //    this server has found its leader.
-// 4. At most one probe is in flight for each port.
+// 4. A refusal of the quorum port is a failure only while this server keeps trying to follow that peer. The
+//    port is then probed despite invariant 3.
+// 5. At most one probe is in flight for each port.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -70,11 +72,14 @@ class LinkMonitor {
     bool may_have_moved = false;  // its own line has another address, and ours has not responded since
     bool has_accepted = false;    // a connection without a hello
     bool was_heard = false;       // since the last failed probe
+    std::optional<Instant> awaited_since;  // this server has elected it, and has not begun to synchronize
+    Instant last_awaited;
     std::set<std::string> logged_causes;  // since it was last reachable
   };
 
   void restart(Peer& peer, int64_t delay_ms) const;
   void check_election_port(ServerId id, Peer& peer);
+  bool track_awaited_leader(ServerId id, Peer& peer) const;
   void check_quorum_port(ServerId id, Peer& peer);
   void start_probe(ServerId id, const Peer& peer, net::LinkProbe::Depth depth, PortCheck& check);
   void record(net::LinkProbe::Outcome outcome, PortCheck& check) const;

@@ -65,6 +65,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   PortStates port_states() const override;
   void describe_links(reports::PortsReport& report) const override {
     monitor_.describe(now().monotonic, report);
+    address_changes_.describe(report);
   }
   Traffic traffic() const override { return traffic_; }
   // Every 100 ms: whose machine gives no sign, and a quorum port that could not be opened is tried again.

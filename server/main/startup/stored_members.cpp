@@ -1,7 +1,6 @@
 #include "server/main/startup/stored_members.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <vector>
 
@@ -17,15 +16,20 @@ namespace paddock {
 namespace {
 
 // The lines of `ignored` whose peer addresses or role `applied` does not have.
-std::string lines_absent_from(const zab::Membership& applied, const zab::Membership& ignored) {
-  std::vector<std::string> lines;
+std::vector<reports::MemberLine> members_absent_from(const zab::Membership& applied,
+                                                     const zab::Membership& ignored) {
+  std::vector<reports::MemberLine> lines;
   for (const auto& [id, member] : ignored.members) {
     const auto other = applied.members.find(id);
     if (other == applied.members.end() || other->second.quorum != member.quorum ||
         other->second.election != member.election || other->second.observer != member.observer)
-      lines.push_back(fmt::format("server.{}={}", id.value, zab::server_line_of(member)));
+      lines.push_back({id.value, zab::server_line_of(member)});
   }
-  return fmt::format("{}", fmt::join(lines, ", "));
+  return lines;
+}
+
+std::string lines_absent_from(const zab::Membership& applied, const zab::Membership& ignored) {
+  return reports::member_lines_text(members_absent_from(applied, ignored));
 }
 
 std::string describe_ignored_members(const Settings& settings, const znode::State& state,
@@ -37,8 +41,9 @@ std::string describe_ignored_members(const Settings& settings, const znode::Stat
     if (lines.empty()) return {};
     return fmt::format(
         "the data has the later configuration {:x}, so these lines are ignored: {}. Use `paddock reconfig` "
-        "to "
-        "change members. To run a copy as a separate ensemble, give every server a new address",
+        "to change members, or if no leader is left, see "
+        "docs/troubleshooting.md#the-servers-ignore-new-addresses. "
+        "To run a copy as a separate ensemble, give every server a new address",
         stored.overriding->version, lines);
   }
   if (!stored.foreign) return {};
@@ -79,6 +84,17 @@ void log_ignored_members(const Settings& settings, const znode::State& state,
   if (!settings.replica.engine.reconfig_enabled) return;
   const std::string remark = describe_ignored_members(settings, state, recovered);
   if (!remark.empty()) logging::warn("members_ignored", {{"remark", remark}});
+}
+
+reports::IgnoredMembers ignored_members(const Settings& settings, const znode::State& state,
+                                        const store::Recovered& recovered) {
+  const zab::EngineOptions& engine = settings.replica.engine;
+  if (!engine.reconfig_enabled || !engine.numbers_first_config) return {};
+  const zab::StoredConfigs stored =
+      zab::examine_stored_configs(engine.membership, state.config_text(), recovered);
+  if (stored.overriding) return {.in_files = members_absent_from(*stored.overriding, engine.membership)};
+  if (!stored.foreign || stored.foreign->members.contains(engine.self)) return {};
+  return {.in_data = members_absent_from(engine.membership, *stored.foreign)};
 }
 
 std::string preview_ignored_members(const Settings& settings) {

@@ -361,6 +361,90 @@ TEST_CASE("differing lines are a finding only if they lead to the wrong place") 
   CHECK_THAT(ensemble.findings().at(0).remedy, Catch::Contains("server 3 has zk3:3888 for itself"));
 }
 
+TEST_CASE("a stop is refused for broken links only if a new leader would need them") {
+  using Ids = std::vector<int64_t>;
+  const auto stop = [](const Ensemble& ensemble, int64_t id) {
+    return check_stop(ensemble.servers, ensemble.membership, ServerId{id}, 0);
+  };
+  Ensemble three = Ensemble(3).probe_all();
+  three.probe(2, 3).result = ProbeReport::Result::unknown;
+  CHECK(stop(three, 1).keeps_quorum);
+  three.cut(2, 3);
+  CHECK_FALSE(stop(three, 1).keeps_quorum);
+  CHECK(stop(three, 1).broken.size() == 1);
+  CHECK(stop(three, 2).keeps_quorum);
+  CHECK(stop(three, 4).keeps_quorum);
+
+  Ensemble five = Ensemble(5).probe_all();
+  five.cut(2, 3);
+  CHECK(stop(five, 1).keeps_quorum);
+  SECTION("a further voter is drained") {
+    five[5].drained = true;
+  }
+  SECTION("a further voter has left the leader") {
+    five.stop(5);
+    five[1].learners = Ids{2, 3, 4};
+  }
+  CHECK_FALSE(stop(five, 1).keeps_quorum);
+  CHECK(stop(five, 1).away == Ids{5});
+  CHECK(stop(five, 4).keeps_quorum);
+}
+
+TEST_CASE("health tolerates no failure exactly if the stop of some voter is refused") {
+  // Each bit breaks one of the six pairs among the followers.
+  for (unsigned bits = 0; bits < 64; ++bits) {
+    Ensemble five = Ensemble(5).probe_all();
+    unsigned bit = 0;
+    for (size_t from = 2; from <= 5; ++from) {
+      for (int64_t to = 2; to < static_cast<int64_t>(from); ++to) {
+        if ((bits >> bit++ & 1) != 0) five.cut(from, to);
+      }
+    }
+    const bool keeps_quorum = check_stop(five.servers, five.membership, ServerId{1}, 0).keeps_quorum;
+    CHECK(keeps_quorum == (five.tolerated() > 0));
+  }
+}
+
+TEST_CASE("without the leader's list, a silent voter counts as dead only if the others fail to reach it") {
+  Ensemble ensemble = Ensemble(3).probe_all();
+  ensemble[1].ports = {};
+  ensemble.stop(3, "timed out");
+  ensemble[3].ports = {};
+  const auto stop = [&ensemble](int64_t waited_ms) {
+    return check_stop(ensemble.servers, ensemble.membership, ServerId{2}, waited_ms);
+  };
+  CHECK(stop(0).is_pending);
+  CHECK(stop(500).keeps_quorum);
+  CHECK_FALSE(stop(500).is_pending);
+  ensemble.cut(2, 3);
+  CHECK_FALSE(stop(0).keeps_quorum);
+  CHECK(stop(0).broken.empty());
+  ensemble.probe(2, 3).result = ProbeReport::Result::unknown;
+  CHECK(stop(0).is_pending);
+  CHECK_FALSE(stop(500).keeps_quorum);
+  ensemble[3].source = ServerReport::Source::none;
+  CHECK(stop(0).keeps_quorum);
+  CHECK_FALSE(stop(0).is_pending);
+}
+
+TEST_CASE("ignored lines are a finding only if they may cause a fault, and the remedy depends on a leader") {
+  Ensemble ensemble = Ensemble(3).probe_all();
+  ensemble[2].ports.ignored.in_files = {{3, "zk7:2888:3888"}};
+  CHECK(ensemble.findings().empty());
+  const auto remedy = [&ensemble] {
+    const std::vector<Finding> findings = ensemble.findings();
+    const auto found = std::ranges::find(findings, Condition::members_ignored, &Finding::what);
+    REQUIRE(found != findings.end());
+    CHECK(found->text.ends_with("take precedence: server.3=zk7:2888:3888."));
+    return found->remedy;
+  };
+  ensemble.cut(2, 3);
+  CHECK_THAT(remedy(), Catch::Contains("paddock reconfig -add"));
+  CHECK_THAT(ensemble.findings().at(0).remedy, Catch::Contains("ignores its server.3 line"));
+  for (const size_t id : {1, 2, 3}) ensemble.stop(id, "no leader", true);
+  CHECK_THAT(remedy(), Catch::Contains("reconfigEnabled=false"));
+}
+
 TEST_CASE("health does not advise starting a server that may run") {
   Ensemble ensemble(3);
   SECTION("it responds") {
