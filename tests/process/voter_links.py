@@ -344,7 +344,7 @@ class RefusedPort(LinkCase):
             self.addCleanup(Proxy(("127.0.0.1", number), ("127.0.2.1", number)).close)
         ensemble.initialize(1, 2)
         ensemble[1].settings["server.2"] = ensemble[2].settings["server.2"].replace("127.0.0.1", "127.0.2.1") + f";127.0.0.1:{ensemble[2].port}"
-        running = [ensemble.start(2, wait=False)[2], ensemble[1]]
+        running = [ensemble[1], ensemble.start(2, wait=False)[2]]
         ensemble[2].wait_listening(("127.0.0.1", int(port_of(ensemble, 2, "election"))))
         publish("election")
         ensemble.start(1, wait=False)
