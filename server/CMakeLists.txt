@@ -15,6 +15,8 @@ paddock_headers(server/replica/api front_end.h LINKS protocol/base protocol/memb
 paddock_room(server/logging LINKS protocol/base)
 target_link_libraries(server_logging PRIVATE protocol_config spdlog::spdlog)
 paddock_room(server/zab LINKS protocol/base protocol/jute protocol/membership protocol/quorum protocol/txn server/store/contract)
+paddock_headers(server/zab packets.h LINKS protocol/base protocol/quorum)
+paddock_room(server/peer_identity LINKS protocol/base protocol/jute protocol/quorum server/zab/packets)
 paddock_room(server/history LINKS protocol/base protocol/jute protocol/client protocol/txn znode server/store/contract
   server/store/env server/store/little_endian server/store/space_budget snappy)
 paddock_room(server/replica/api LINKS protocol/base protocol/client protocol/membership protocol/txn znode server/insight
@@ -52,6 +54,7 @@ paddock_room(server/confinement LINKS protocol/base seccomp)
 paddock_room(server/net PCH paddock_pch_asio
   LINKS protocol/base protocol/certs protocol/errands protocol/http protocol/jute protocol/client protocol/quorum protocol/sasl
   paddock_asio paddock_url)
+target_link_libraries(server_net PRIVATE server_peer_identity)
 
 paddock_room(server/http PCH paddock_pch_asio LINKS protocol/base server/net nghttp2 paddock_asio paddock_url)
 # Units of their own, so that a program that serves only HTTP/1.1 does not depend on nghttp2.

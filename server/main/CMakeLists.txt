@@ -6,7 +6,7 @@ paddock_large_units(paddockd)
 target_precompile_headers(paddockd REUSE_FROM paddock_pch_asio)
 paddock_export_path(paddockd PRIVATE server/main)
 paddock_link(paddockd PRIVATE server/admin/service server/config/settings server/confinement server/discovery/port server/etcd
-  server/etcd_entry server/etcd/port server/inspect server/logging server/net server/recovery server/replica server/store server/system server/zookeeper/port)
+  server/etcd_entry server/etcd/port server/inspect server/logging server/net server/peer_identity server/recovery server/replica server/store server/system server/zookeeper/port)
 # operator new reads a thread-local variable. With -fPIC alone, the compiler prepares a function call for that.
 target_compile_options(paddockd PRIVATE -ftls-model=initial-exec)
 if(PADDOCK_SANITIZE)

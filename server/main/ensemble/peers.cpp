@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "protocol/jute/codec.h"
 #include "server/logging/logger.h"
+#include "server/peer_identity/identity.h"
 #include "server/zab/packets.h"
 
 namespace paddock {
@@ -54,6 +54,14 @@ std::shared_ptr<net::PeerSecurity> make_security(boost::asio::io_context& io, co
   });
 }
 
+peer_identity::Role identity_role(const zab::EngineStatus& engine) {
+  return {.leads = engine.role() == zab::Role::leading,
+          .serves = engine.phase() == zab::Phase::broadcast,
+          .may_propose = engine.may_propose(),
+          .leader = engine.leader(),
+          .epoch = engine.epochs().current};
+}
+
 }  // namespace
 
 Peers::Peers(boost::asio::io_context& io, const PeerSettings& settings, zab::Engine& engine,
@@ -70,8 +78,6 @@ Peers::Peers(boost::asio::io_context& io, const PeerSettings& settings, zab::Eng
       election_address_(settings.election.own),
       quorum_address_(settings.learners.own),
       shares_port_(settings.shares_port),
-      directory_(settings.election.directory),
-      directories_(settings.election.self, directory_),
       address_changes_(io, settings, engine.status(), [this](const zab::Member& member) { member_moved(member); }),
       admission_(store) {}
 
@@ -95,7 +101,7 @@ Status Peers::start() {
 
 void Peers::carry_out(zab::Ready& ready) {
   if (empty_member_ != nullptr) empty_member_->end_batch();
-  share_directories();
+  report_role();
   const auto each = [this](const auto& piece) { carry_out(piece); };
   for (const zab::MessageOut& message : ready.messages) std::visit(each, message);
   for (const zab::LinkCommand& command : ready.links) std::visit(each, command);
@@ -103,15 +109,13 @@ void Peers::carry_out(zab::Ready& ready) {
 }
 
 void Peers::carry_out(const zab::PacketOut& message) {
-  if (new_leader_link_ == message.link) {
-    new_leader_link_.reset();
-    return send(message.link, with_directory_id(message.packet));
-  }
+  if (const auto packet = mesh_.identity().rewritten(message.link, message.packet))
+    return send(message.link, *packet);
   send(message.link, message.packet, message.is_urgent);
   if (!message.offers_fragments) return;
   // On a leader, this is UPTODATE.
   links_.accept_fragments(message.link);
-  if (directories_.note_active(message.link)) send_directories(message.link);
+  if (mesh_.identity().note_active(message.link)) send_directories(message.link);
 }
 
 void Peers::send(LinkId link, const Bytes& bytes, bool is_urgent) {
@@ -141,8 +145,7 @@ void Peers::pause_sync(bool paused) {
 
 void Peers::carry_out(const zab::ConnectToLeader& command) {
   receives_snapshot_ = false;
-  directories_.replace({});
-  if (mesh_.reports_location()) new_leader_link_ = command.link;
+  mesh_.identity().begin_learning(command.link);
   etcd_handler_ = nullptr;
   if (!admission_.may_connect(command.leader, clock_.now().monotonic)) {
     withheld_link_ = command.link;
@@ -168,7 +171,7 @@ void Peers::carry_out(const zab::CloseLink& command) {
     logging::error("peer_refused",
                    {{"remote", logging::word(links_.remote(command.link))}, {"reason", command.reason}});
   }
-  directories_.forget(command.link);
+  mesh_.identity().note_closed(command.link);
   links_.close(command.link);
 }
 
@@ -207,7 +210,7 @@ void Peers::carry_out(const zab::ListenForLearners& command) {
   links_.stop_listening();
   listen_failure_.clear();
   if (!wants_learners_) return;
-  if (command.port == 0) directories_.begin_leading();
+  if (command.port == 0) mesh_.identity().begin_leading();
   links_.move(at_port(quorum_address_, learner_port_));
   listen_for_learners();
 }
@@ -267,58 +270,25 @@ void Peers::tick() {
   }
 }
 
-// --- Rule "stale names"
-
-Bytes Peers::with_directory_id(const Bytes& learner_info) const {
-  const auto packet = jute::decoded<quorum::QuorumPacket>(learner_info.view());
-  if (!packet) return learner_info;
-  return zab::encode_packet(static_cast<quorum::PacketType>(packet->type), Zxid{packet->zxid},
-                            packet->data.str() + quorum::directory_id_suffix(directory_));
+void Peers::describe_links(reports::PortsReport& report) const {
+  monitor_.describe(now().monotonic, report);
+  address_changes_.describe(report);
 }
 
-void Peers::track_directories(LinkId link, const quorum::QuorumPacket& packet) {
-  using quorum::PacketType;
-  const auto type = static_cast<PacketType>(packet.type);
-  const std::string_view data = packet.data.view();
-  if (link.value < net::kFirstInboundLink) {
-    if (packet.type == quorum::kDirectoryIdsPacket) directories_.replace(quorum::decode_directory_ids(data));
-    if (type != PacketType::hand_over || engine_.status().phase() != zab::Phase::broadcast) return;
-    if (const auto transfer = jute::decoded<quorum::HandOver>(data))
-      directories_.note_transfer(ServerId{transfer->next_leader}, engine_.status().epochs().current);
-  } else if (type == PacketType::follower_info || type == PacketType::observer_info) {
-    const auto info = jute::decoded<quorum::LearnerInfo>(data);
-    if (!info || engine_.status().role() != zab::Role::leading) return;
-    const ServerId id{info->server_id};
-    directories_.note_introduced(link, zab::is_recovering(id) ? zab::usual_id(id) : id, quorum::directory_id_in(data));
-  } else if (type == PacketType::ack_epoch) {
-    // A server of another cluster leaves before it sends this.
-    for (const LinkId learner : directories_.note_synchronizing(link)) send_directories(learner);
-  }
-}
+// --- PeerIdentity
 
 void Peers::send_directories(LinkId link) {
-  send(link, zab::encode_packet(static_cast<quorum::PacketType>(quorum::kDirectoryIdsPacket), Zxid{},
-                                quorum::encode_directory_ids(directories_.ids())));
+  send(link, mesh_.identity().table_packet());
 }
 
-void Peers::share_directories() {
-  const zab::EngineStatus engine = engine_.status();
-  const bool serves = engine.phase() == zab::Phase::broadcast;
-  const bool has_switched = std::exchange(shares_directories_, serves) != serves;
-  if (has_switched && serves && engine.role() == zab::Role::leading)
-    directories_.note_established(engine.epochs().current);
-  if ((directories_.take_change() && serves) || has_switched)
-    mesh_.set_directories(serves ? directories_.ids() : quorum::DirectoryIds{}, engine.leader());
+void Peers::report_role() {
+  mesh_.identity().set_role(identity_role(engine_.status()));
+  mesh_.carry_out_decisions();
 }
 
-// A server's votes may have lacked the cluster's identity, so it reports its address again once it is
-// synchronized.
 void Peers::on_batch_end() {
-  share_directories();
-  const bool serves = engine_.status().phase() == zab::Phase::broadcast;
-  const bool has_joined = !std::exchange(was_serving_, serves) && serves && mesh_.reports_location();
-  if ((engine_.status().may_propose() && mesh_.take_new_grants()) || has_joined)
-    engine_.notify(zab::PeerLocated{}, clock_.now());
+  report_role();
+  if (mesh_.identity().take_news()) engine_.notify(zab::PeerLocated{}, clock_.now());
   on_batch_end_();
 }
 
@@ -382,14 +352,19 @@ void Peers::on_link_up(LinkId link) {
 }
 
 void Peers::on_link_down(LinkId link) {
-  directories_.forget(link);
+  mesh_.identity().note_closed(link);
   engine_.notify(zab::LinkDown{link}, clock_.now());
 }
 
 void Peers::on_packet(LinkId link, const quorum::QuorumPacket& packet) {
   traffic_.received += static_cast<int64_t>(packet_size(packet));
   if (link.value >= net::kFirstInboundLink) ++learner_packets_;
-  track_directories(link, packet);
+  if (peer_identity::PeerIdentity::watches(packet)) {
+    const bool is_from_leader = link.value < net::kFirstInboundLink;
+    const peer_identity::Role role = identity_role(engine_.status());
+    for (const LinkId learner : mesh_.identity().take_packet(link, is_from_leader, packet, role))
+      send_directories(learner);
+  }
   engine_.receive(link, packet, clock_.now());
 }
 

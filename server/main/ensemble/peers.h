@@ -21,7 +21,6 @@
 #include "server/main/ensemble/empty_member_watch.h"
 #include "server/main/ensemble/link_monitor.h"
 #include "server/main/ensemble/snapshot_admission.h"
-#include "server/net/peers/directory_table.h"
 #include "server/net/peers/election_mesh.h"
 #include "server/net/peers/learner_links.h"
 #include "server/net/peers/peer_logins.h"
@@ -63,10 +62,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   // "/10.0.0.1:41000": a learner's, or our leader's; empty if unknown.
   std::string remote(LinkId link) const override { return links_.remote(link); }
   PortStates port_states() const override;
-  void describe_links(reports::PortsReport& report) const override {
-    monitor_.describe(now().monotonic, report);
-    address_changes_.describe(report);
-  }
+  void describe_links(reports::PortsReport& report) const override;
   Traffic traffic() const override { return traffic_; }
   // Every 100 ms: whose machine gives no sign, and a quorum port that could not be opened is tried again.
   void tick();
@@ -106,10 +102,8 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void send(LinkId link, const Bytes& bytes, bool is_urgent = false);
   void update_members();
   void member_moved(const zab::Member& member);
-  Bytes with_directory_id(const Bytes& learner_info) const;
-  void track_directories(LinkId link, const quorum::QuorumPacket& packet);
   void send_directories(LinkId link);
-  void share_directories();
+  void report_role();
   void listen_for_learners();
   void pause_sync(bool paused);
   void fail_for_lack_of_space(LinkId link);
@@ -125,10 +119,6 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   std::vector<net::PeerAddress> election_address_;
   std::vector<net::PeerAddress> quorum_address_;
   const bool shares_port_;
-  const uint64_t directory_;
-  net::DirectoryTable directories_;
-  bool shares_directories_ = false;  // the mesh has the table
-  std::optional<LinkId> new_leader_link_;  // has sent nothing yet
   AddressChanges address_changes_;
   std::function<void(const std::string&)> etcd_handler_;
   std::function<std::string()> directory_source_;
@@ -143,7 +133,6 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   bool receives_snapshot_ = false;
   bool is_sync_paused_ = false;
   bool is_overrun_ = false;
-  bool was_serving_ = false;  // at the end of the last batch
   uint64_t fill_steps_ = 0;  // StoreLoad::checkpoint_fill_steps at the last batch
   bool has_logged_lone_start_ = false;
   bool wants_learners_ = false;

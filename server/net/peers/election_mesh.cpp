@@ -3,28 +3,26 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
-#include <charconv>
 #include <chrono>
-#include <limits>
 #include <list>
 #include <optional>
 #include <random>
+#include <variant>
 
-#include "protocol/base/host_port.h"
 #include "protocol/errands/name_look_ups.h"
 #include "protocol/quorum/address_check.h"
-#include "protocol/quorum/shared_port.h"
 #include "server/net/farewell.h"
 #include "server/net/peer_text.h"
-#include "server/net/peers/address_verifier.h"
 #include "server/net/peers/election_greeting.h"
 #include "server/net/peers/election_listeners.h"
 #include "server/net/peers/election_peer.h"
+#include "server/net/peers/identity_probe.h"
 #include "server/net/peers/peer_handshake.h"
-#include "server/net/peers/peer_locator.h"
 #include "server/net/peers/peer_login.h"
 #include "server/net/peers/peer_security.h"
+#include "server/net/peers/waiting_caller.h"
 #include "server/net/remark_pace.h"
+#include "server/peer_identity/identity.h"
 
 namespace paddock::net {
 namespace {
@@ -33,20 +31,23 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-// What an observer without an id says; it gets one that nobody has.
-constexpr ServerId kNobody{std::numeric_limits<int64_t>::max()};
-
-int64_t draw_instance() {
+peer_identity::Options identity_options(const ElectionMeshOptions& options) {
   std::random_device source;
-  return std::uniform_int_distribution<int64_t>()(source);
+  return {.self = options.self,
+          .instance = std::uniform_int_distribution<int64_t>()(source),
+          .directory = options.directory,
+          .verifies_addresses = options.verifies_addresses,
+          .connect_timeout_ms = options.connect_timeout_ms};
 }
 
-std::string hello_of(const ElectionMeshOptions& options, const quorum::MemberClaim& claim) {
-  std::string address = options.own.empty() ? "" : text_of(options.own.front());
-  if (!options.own.empty() && options.own.front().shared_port != 0)
-    address += quorum::shared_port_suffix(options.own.front().shared_port);
-  if (options.verifies_addresses) address += quorum::claim_suffix(claim);
-  return quorum::encode_hello({options.self, address});
+peer_identity::Addresses identity_addresses(const std::vector<PeerAddress>& addresses) {
+  peer_identity::Addresses list;
+  for (const PeerAddress& each : addresses) list.push_back({each.host, each.port, each.shared_port});
+  return list;
+}
+
+Instant identity_time() {
+  return Instant{std::chrono::steady_clock::now().time_since_epoch() / std::chrono::nanoseconds(1)};
 }
 
 // The socket is new, so a short frame fits. If it is lost, the caller tries again.
@@ -60,37 +61,13 @@ void answer_and_close(Stream stream, const std::string& frame) {
   Farewell::to(std::move(stream));
 }
 
-// The address of a hello: host:port, of which a wildcard is nowhere.
-std::optional<PeerAddress> usable(std::string_view text) {
-  text = text.substr(0, text.find('|'));
-  const auto parts = split_host_port(text, HostEnd::last_colon);
-  if (!parts || parts->host.empty()) return std::nullopt;
-  PeerAddress address{std::string(parts->host), parse_port_number(parts->port.value_or("")).value_or(0)};
-  if (address.port == 0) return std::nullopt;
-  error_code no_number;
-  const auto number = asio::ip::make_address(address.host, no_number);
-  if (!no_number && number.is_unspecified()) return std::nullopt;
-  return address;
-}
-
-bool is_among(const std::optional<PeerAddress>& address, const std::vector<PeerAddress>& configured) {
-  return address && std::ranges::any_of(configured, [&](const PeerAddress& each) {
-           return each.host == address->host && each.port == address->port;
-         });
-}
-
-// Replaces the id with one that no configuration has. That id is negative, so the address must
-// go unless the caller waits to be called back.
-quorum::ElectionHello as_stranger(const quorum::ElectionHello& hello, ServerId self) {
-  const ServerId id{INT32_MIN - (hello.server.value & INT32_MAX)};
-  return {id, hello.server < self ? hello.address : ""};
-}
-
 }  // namespace
 
-struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl> {
+struct ElectionMesh::Impl : ElectionPeerOwner, peer_identity::LocalServer, std::enable_shared_from_this<Impl> {
   Impl(asio::io_context& io, const ElectionMeshOptions& options, ElectionHandler& handler)
-      : io_(io), options_(options), handler_(handler), hello_(hello_of(options, claim_)) {}
+      : io_(io), options_(options), handler_(handler), identity_(identity_options(options), *this) {
+    update_hello();
+  }
 
   // --- ElectionPeerOwner
   const ElectionMeshOptions& options() const override { return options_; }
@@ -100,37 +77,49 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   void peer_down(ServerId peer) override;
   void peer_unreachable(ServerId peer, const std::string& why) override;
   void peer_refuses(ServerId peer, const quorum::Refusal& refusal) override;
-  bool reports_location() const override;
+  bool reports_location() const override { return identity_.reports_location(); }
   std::string with_locations(std::string frame) const override;
   void peer_request(ServerId peer, std::string_view body, const std::string& source) override;
   FallbackAddress fallback_address(ServerId peer) const override;
   void peer_is_etcd(const PeerAddress& address) override { handler_.on_etcd_found(address); }
 
+  // --- peer_identity::LocalServer
+  bool has_data() const override { return handler_.has_data(); }
+  bool leads_without(ServerId member) const override { return handler_.leads_without(member); }
+  bool is_of_this_cluster(const quorum::Notification& message) const override {
+    return handler_.is_of_this_cluster(message);
+  }
+  bool resolves_to(const std::string& host, const std::string& address) const override;
+
+  // --- The decisions of PeerIdentity
+  void carry_out_decisions();
+  void carry_out(const peer_identity::Admit& decision);
+  void carry_out(const peer_identity::Dismiss& decision);
+  void carry_out(const peer_identity::Inform& decision);
+  void carry_out(const peer_identity::StartProbe& decision);
+  void carry_out(const peer_identity::CancelProbe& decision);
+  void carry_out(const peer_identity::DialMember& decision);
+  void carry_out(const peer_identity::Reconnect& decision) { reconnect(decision.server); }
+  void carry_out(const peer_identity::Remark& decision) { handler_.on_election_remark(decision.text); }
+
+  void update_hello();
   Status listen();
   void accept(tcp::socket socket, bool is_shared);
   void secure(const std::string& remote, Stream stream, bool is_shared);
   void greet(const std::string& remote, Stream stream, bool is_shared);
   void greeted(const std::string& remote, Result<quorum::ElectionHello> hello, Stream stream,
                std::string_view behind);
-  bool has_later_config(const quorum::ElectionHello& hello) const;
-  bool awaits_call_elsewhere(const quorum::ElectionHello& hello) const;
   void log_in(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,
               std::string_view behind);
-  void verify(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,
-              std::string_view behind);
-  std::string refusal_frames(const quorum::ElectionHello& hello, const std::string& expected,
-                             AddressVerifier::Outcome outcome) const;
-  void welcome(const quorum::ElectionHello& hello, Stream stream, std::string_view behind);
+  void report_caller(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,
+                     std::string_view behind);
   void dropped(const std::string& remote, const Fault& why);
   std::shared_ptr<ElectionPeer> peer(ServerId id);
   bool make_room_for_a_stranger();
-  void set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers);
-  void update_verifiers();
+  void set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers, int64_t config_version);
+  void reconnect(ServerId id);
   void remember_addresses(ServerId peer) const;
   void refresh_addresses();
-  bool take_locations(ServerId peer, quorum::Notification& message, const std::string& source, bool is_connected);
-  void revoked(ServerId peer);
-  void located(const quorum::Location& location, const std::string& host);
   void remark(const std::string& text);
   void schedule_batch();
   void shut();
@@ -138,7 +127,7 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   asio::io_context& io_;
   ElectionMeshOptions options_;  // the own addresses move
   ElectionHandler& handler_;
-  quorum::MemberClaim claim_{draw_instance(), 0, true};
+  peer_identity::PeerIdentity identity_;
   std::string hello_;
   std::shared_ptr<ElectionListeners> listeners_;
   std::list<std::shared_ptr<PeerHandshake>> handshakes_;    // the oldest first
@@ -146,18 +135,24 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   std::list<std::shared_ptr<PeerLogin>> logins_;            // likewise
   std::map<ServerId, std::shared_ptr<ElectionPeer>> peers_;
   std::map<ServerId, std::vector<PeerAddress>> configured_;
-  std::map<ServerId, std::shared_ptr<AddressVerifier>> verifiers_;
-  PeerLocator locator_{io_, options_, [this](const auto& location, const auto& host) { located(location, host); }};
-  std::map<ServerId, int64_t> last_refused_;  // the instance whose refusal was logged
+  std::map<peer_identity::CallId, std::shared_ptr<WaitingCaller>> callers_;
+  std::map<peer_identity::ProbeId, std::shared_ptr<IdentityProbe>> probes_;
   std::map<ServerId, std::string> told_;  // the last remark about a peer
   RemarkPace pace_;                       // of what strangers cause
   asio::steady_timer refresh_timer_{io_};
-  int64_t next_nobody_ = -1;
+  asio::steady_timer identity_timer_{io_};
+  std::optional<Instant> identity_due_;  // the expiry of that timer, while it runs
+  uint64_t calls_ = 0;
   bool batch_scheduled_ = false;
   bool shut_ = false;
 };
 
 // --- Listening
+
+void ElectionMesh::Impl::update_hello() {
+  identity_.set_own_addresses(identity_addresses(options_.own));
+  hello_ = identity_.hello();
+}
 
 Status ElectionMesh::Impl::listen() {
   listeners_ = std::make_shared<ElectionListeners>(
@@ -222,31 +217,15 @@ void ElectionMesh::Impl::greet(const std::string& remote, Stream stream, bool is
 void ElectionMesh::Impl::greeted(const std::string& remote, Result<quorum::ElectionHello> hello,
                                  Stream stream, std::string_view behind) {
   if (!hello) return dropped(remote, hello.fault());
-  bool has_other_certificate = false;
-  if (stream.tls() != nullptr) {
-    const auto verified = options_.security->verify_caller(hello->server, PeerProof::of(stream));
-    has_other_certificate = !verified;
-    if (!verified && !has_later_config(*hello)) {
-      stream.end_gently();  // what it reads is that we have hung up, not that the network broke
-      return dropped(remote, verified.fault());
-    }
+  const Status verified =
+      stream.tls() ? options_.security->verify_caller(hello->server, PeerProof::of(stream)) : ok_status();
+  const auto screened = identity_.screen(*hello, !verified);
+  if (!screened) {
+    stream.end_gently();  // what it reads is that we have hung up, not that the network broke
+    return dropped(remote, verified.fault());
   }
-  if (has_other_certificate || awaits_call_elsewhere(*hello)) *hello = as_stranger(*hello, options_.self);
-  if (options_.logins) return log_in(remote, *hello, std::move(stream), behind);
-  verify(remote, *hello, std::move(stream), behind);
-}
-
-bool ElectionMesh::Impl::has_later_config(const quorum::ElectionHello& hello) const {
-  const auto claim = quorum::claim_in(hello.address);
-  return options_.verifies_addresses && claim && claim->config_version > claim_.config_version;
-}
-
-bool ElectionMesh::Impl::awaits_call_elsewhere(const quorum::ElectionHello& hello) const {
-  const auto known = configured_.find(hello.server);
-  const auto address = usable(hello.address);
-  if (known == configured_.end() || !address || options_.self < hello.server || !has_later_config(hello))
-    return false;
-  return !is_among(address, known->second);
+  if (options_.logins) return log_in(remote, *screened, std::move(stream), behind);
+  report_caller(remote, *screened, std::move(stream), behind);
 }
 
 void ElectionMesh::Impl::log_in(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,
@@ -260,81 +239,97 @@ void ElectionMesh::Impl::log_in(const std::string& remote, const quorum::Electio
   const std::weak_ptr<PeerLogin> weak = login;
   login->start_accepted(behind, [this, weak, remote, hello](Result<LoggedIn> result) {
     logins_.remove(weak.lock());
-    if (result) return verify(remote, hello, std::move(result->stream), result->behind);
+    if (result) return report_caller(remote, hello, std::move(result->stream), result->behind);
     dropped(remote, result.fault());
   });
 }
 
-void ElectionMesh::Impl::verify(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,
-                                std::string_view behind) {
-  if (hello.address == quorum::kProbeAddress)
-    return answer_and_close(std::move(stream), quorum::encode_identity(claim_.instance));
+void ElectionMesh::Impl::report_caller(const std::string& remote, const quorum::ElectionHello& hello,
+                                       Stream stream, std::string_view behind) {
   if (hello.address == quorum::kDirectoryAddress)
     return answer_and_close(std::move(stream), quorum::encode_directory_frame(handler_.member_directory()));
-  const auto claim = quorum::claim_in(hello.address);
-  const auto verifier = verifiers_.find(hello.server);
-  // A later configuration may have moved the caller, and this server may have nobody else to learn it from.
-  if (!claim || verifier == verifiers_.end() || claim->config_version > claim_.config_version)
-    return welcome(hello, std::move(stream), behind);
-  const auto held = std::make_shared<Stream>(std::move(stream));
-  const PeerAddress& first = verifier->second->addresses().front();
-  const std::string expected = text_of({first.host, first.shared_port != 0 ? first.shared_port : first.port});
-  const int64_t instance = claim->instance;
-  verifier->second->verify(instance, [=, this, received = std::string(behind)](auto outcome, const auto& reason) {
-    if (outcome == AddressVerifier::Outcome::verified) return welcome(hello, std::move(*held), received);
-    const std::string frames = refusal_frames(hello, expected, outcome);
-    if (outcome == AddressVerifier::Outcome::slow) return answer(*held, frames);
-    answer_and_close(std::move(*held), frames);
-    if (last_refused_[hello.server] == instance || !pace_.allows()) return;
-    last_refused_[hello.server] = instance;
-    handler_.on_election_remark(
-        fmt::format("refused {}, which claims to be server {} but was not found at {}: {}", remote,
-                    hello.server.value, expected, reason));
-  });
-}
-
-// Only a caller with the configured name can expect DNS to catch up.
-std::string ElectionMesh::Impl::refusal_frames(const quorum::ElectionHello& hello, const std::string& expected,
-                                               AddressVerifier::Outcome outcome) const {
-  using Kind = quorum::Refusal::Kind;
-  using Outcome = AddressVerifier::Outcome;
-  const bool knows_all = quorum::claim_in(hello.address).value_or(quorum::MemberClaim{}).knows_all_refusals;
-  std::string frames;
-  const std::vector<PeerAddress>& configured = configured_.at(hello.server);
-  if (knows_all && is_named(configured) && is_among(usable(hello.address), configured)) {
-    const bool may_observe = outcome != Outcome::other_process && handler_.leads_without(hello.server);
-    frames = quorum::encode_refusal({may_observe ? Kind::pending_at_leader : Kind::pending, expected});
-  }
-  if (outcome == Outcome::slow) return frames;
-  const bool has_data = knows_all && handler_.has_data();
-  return frames + quorum::encode_refusal({has_data ? Kind::refused_with_data : Kind::refused, expected});
-}
-
-void ElectionMesh::Impl::welcome(const quorum::ElectionHello& hello, Stream stream, std::string_view behind) {
-  const ServerId id = hello.server == kNobody ? ServerId{next_nobody_--} : hello.server;
-  if (id == options_.self) {
-    return remark(fmt::format("another server also claims to be server {}; check myid on both", id.value));
-  }
-  const auto from = peer(id);
-  if (!from) return;
-  auto address = usable(hello.address);
-  const int32_t shared_port = quorum::shared_port_in(hello.address);
-  if (address) address->shared_port = shared_port;
-  from->set_shares_port(shared_port != 0);
-  // A smaller id has hung up and waits to be called, unless nobody could know where.
-  const bool calls_back = id < options_.self && (from->has_addresses() || address);
-  if (!calls_back) {
-    from->adopt(std::move(stream), behind);
-  } else if (locator_.tracks(id)) {
-    from->read_request(std::move(stream), behind);
-  }
-  if (address && !configured_.contains(id)) from->set_addresses({*address});
-  if (calls_back) from->call_back();
+  const peer_identity::Caller caller{peer_identity::CallId{++calls_}, hello, remote, source_of(stream)};
+  callers_[caller.call] = std::make_shared<WaitingCaller>(std::move(stream), behind);
+  identity_.take_caller(caller, identity_time());
+  carry_out_decisions();
 }
 
 void ElectionMesh::Impl::dropped(const std::string& remote, const Fault& why) {
   if (why.kind == FaultKind::closed) return;
   remark(fmt::format("dropped the connection of {}: {}", remote, why.message));
+}
+
+// --- The decisions of PeerIdentity
+
+void ElectionMesh::Impl::carry_out_decisions() {
+  while (const auto decision = identity_.take_decision())
+    std::visit([this](const auto& kind) { carry_out(kind); }, *decision);
+  const std::optional<Instant> due = identity_.wake_at();
+  if (!due || std::exchange(identity_due_, due) == due) return;
+  identity_timer_.expires_after(std::chrono::nanoseconds(due->ns - identity_time().ns));
+  identity_timer_.async_wait([weak = weak_from_this()](const error_code& stopped) {
+    const auto self = weak.lock();
+    if (!self || stopped || self->shut_) return;
+    self->identity_due_.reset();
+    self->identity_.tick(identity_time());
+    self->carry_out_decisions();
+  });
+}
+
+void ElectionMesh::Impl::carry_out(const peer_identity::Admit& decision) {
+  const auto caller = callers_.extract(decision.call).mapped();
+  Stream stream = caller->release();
+  const auto from = peer(decision.server);
+  if (!from) return;
+  from->set_shares_port(decision.shares_port);
+  // A smaller id has hung up and waits to be called, unless nobody could know where.
+  const bool calls_back = decision.calls_back && (from->has_addresses() || decision.address);
+  if (!calls_back) {
+    from->adopt(std::move(stream), caller->received());
+  } else if (decision.reads_request) {
+    from->read_request(std::move(stream), caller->received());
+  }
+  if (const auto& address = decision.address)
+    from->set_addresses({{address->host, address->port, address->shared_port}});
+  if (calls_back) from->call_back();
+}
+
+void ElectionMesh::Impl::carry_out(const peer_identity::Dismiss& decision) {
+  Stream stream = callers_.extract(decision.call).mapped()->release();
+  if (!decision.frames.empty()) answer_and_close(std::move(stream), decision.frames);
+}
+
+void ElectionMesh::Impl::carry_out(const peer_identity::Inform& decision) {
+  answer(callers_.at(decision.call)->stream(), decision.frames);
+}
+
+void ElectionMesh::Impl::carry_out(const peer_identity::StartProbe& decision) {
+  std::vector<PeerAddress> addresses = configured_.at(decision.server);
+  if (!decision.pinned.empty()) {
+    addresses.resize(1);
+    addresses.front().pinned = decision.pinned;
+  }
+  const auto probe = probes_[decision.probe] = std::make_shared<IdentityProbe>(io_, options_);
+  probe->start(std::move(addresses), decision.timeout_ms, [this, id = decision.probe](const auto& found) {
+    probes_.erase(id);
+    identity_.take_probe_result(id, found, identity_time());
+    carry_out_decisions();
+  });
+}
+
+void ElectionMesh::Impl::carry_out(const peer_identity::CancelProbe& decision) {
+  if (const auto probe = probes_.extract(decision.probe)) probe.mapped()->cancel();
+}
+
+void ElectionMesh::Impl::carry_out(const peer_identity::DialMember& decision) {
+  peer(decision.server)->retry();
+  schedule_batch();
+}
+
+bool ElectionMesh::Impl::resolves_to(const std::string& host, const std::string& address) const {
+  error_code invalid;
+  const auto number = asio::ip::make_address(address, invalid);
+  return !invalid && std::ranges::count(errands::last_addresses(host).addresses, number) > 0;
 }
 
 // --- Peers
@@ -364,7 +359,8 @@ bool ElectionMesh::Impl::make_room_for_a_stranger() {
   return true;
 }
 
-void ElectionMesh::Impl::set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers) {
+void ElectionMesh::Impl::set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers,
+                                   int64_t config_version) {
   // A new member may take the address of a removed one, and must not receive what waits for that one.
   for (const auto& entry : configured_) {
     if (!options_.verifies_addresses || peers.contains(entry.first)) continue;
@@ -377,8 +373,16 @@ void ElectionMesh::Impl::set_peers(const std::map<ServerId, std::vector<PeerAddr
     const auto found = configured_.find(id);
     if (found != configured_.end()) known->set_addresses(found->second);
   }
-  if (options_.verifies_addresses) return update_verifiers();
-  locator_.set_members(configured_);
+  std::map<ServerId, peer_identity::Addresses> members;
+  for (const auto& [id, addresses] : configured_) members[id] = identity_addresses(addresses);
+  identity_.set_members(std::move(members), config_version);
+  update_hello();
+  carry_out_decisions();
+}
+
+void ElectionMesh::Impl::reconnect(ServerId id) {
+  identity_.note_disconnected(id);
+  if (configured_.contains(id)) peer(id)->reconnect();
 }
 
 void ElectionMesh::Impl::remember_addresses(ServerId peer) const {
@@ -398,47 +402,34 @@ void ElectionMesh::Impl::refresh_addresses() {
   });
 }
 
-void ElectionMesh::Impl::update_verifiers() {
-  for (const auto& [id, verifier] : std::exchange(verifiers_, {})) {
-    const auto found = configured_.find(id);
-    if (found != configured_.end() && found->second == verifier->addresses()) {
-      verifiers_[id] = verifier;
-    } else {
-      verifier->close();
-    }
-  }
-  for (const auto& [id, addresses] : configured_) {
-    if (!addresses.empty() && !verifiers_.contains(id))
-      verifiers_[id] = std::make_shared<AddressVerifier>(io_, options_, addresses);
-  }
-}
-
 void ElectionMesh::Impl::peer_message(ServerId peer, std::string_view body) {
   auto message = quorum::decode_notification(body);
   if (!message) {
     return remark(fmt::format("ignored a message from server {}: {}", peer.value, message.fault().message));
   }
-  if (!take_locations(peer, *message, peers_.at(peer)->source(), true)) return revoked(peer);
+  const bool is_heard = identity_.take_notification(peer, *message, peers_.at(peer)->source(), identity_time());
+  carry_out_decisions();
+  if (!is_heard) return;
   schedule_batch();
   handler_.on_notification(peer, *message);
 }
 
 void ElectionMesh::Impl::peer_up(ServerId peer) {
   told_.erase(peer);
-  locator_.note_connected(peer);
+  identity_.note_connected(peer);
   remember_addresses(peer);  // it may have moved
   schedule_batch();
   handler_.on_peer_up(peer);
 }
 
 void ElectionMesh::Impl::peer_down(ServerId peer) {
-  locator_.note_disconnected(peer);
+  identity_.note_disconnected(peer);
   schedule_batch();
   handler_.on_peer_down(peer);
 }
 
 void ElectionMesh::Impl::peer_unreachable(ServerId peer, const std::string& why) {
-  locator_.note_disconnected(peer);
+  identity_.note_disconnected(peer);
   if (std::exchange(told_[peer], why) == why) return;
   handler_.on_election_remark(fmt::format("server {} cannot be reached: {}", peer.value, why));
 }
@@ -458,68 +449,24 @@ void ElectionMesh::Impl::remark(const std::string& text) {
 
 // --- Rule "stale names"
 
-// The own line may have a number where the others' files have a name. The first votes precede set_peers().
-bool ElectionMesh::Impl::reports_location() const {
-  if (options_.verifies_addresses || options_.own.empty()) return false;
-  return is_wildcard_host(options_.own.front().host) || is_named(options_.own) ||
-         std::ranges::any_of(configured_, [](const auto& entry) { return is_named(entry.second); });
-}
-
-// The vote is ignored. It counts only on the connection that this server opens.
 void ElectionMesh::Impl::peer_request(ServerId peer, std::string_view body, const std::string& source) {
-  if (auto message = quorum::decode_notification(body)) take_locations(peer, *message, source, false);
+  const auto message = quorum::decode_notification(body);
+  if (message) identity_.take_request(peer, *message, source, identity_time());
+  carry_out_decisions();
 }
 
-// Returns false if the sender's address is revoked.
-bool ElectionMesh::Impl::take_locations(ServerId peer, quorum::Notification& message, const std::string& source,
-                                        bool is_connected) {
-  const std::vector<quorum::Location> locations = quorum::take_locations(message);
-  if (locations.empty() || locations.front().server != peer || !configured_.contains(peer)) return true;
-  quorum::Location claim = locations.front();
-  if (claim.address.empty()) claim.address = source;
-  if (is_connected && !locator_.note_process(claim)) return false;
-  if (!handler_.is_of_this_cluster(message)) return true;
-  locator_.take_claim(claim, handler_.leads_without(peer));
-  if (const std::string refusal = is_connected ? "" : locator_.take_refusal(claim); !refusal.empty())
-    handler_.on_election_remark(refusal);
-  // A server of release 0.4.0 also reports addresses that no leader has granted.
-  if (claim.directory == 0 && message.state != quorum::PeerState::leading) return true;
-  for (const quorum::Location& location : locations) {
-    if (location.server != peer) locator_.take_grant(location);
-  }
-  return true;
-}
-
-// Two replaced pods cannot call each other, so each server also passes on its leader's grants.
 std::string ElectionMesh::Impl::with_locations(std::string frame) const {
-  if (frame.empty() || !reports_location() || !listeners_) return frame;
+  if (frame.empty() || !identity_.reports_location() || !listeners_) return frame;
   auto message = quorum::decode_notification(std::string_view(frame).substr(sizeof(int32_t)));
   if (!message) return frame;
   const asio::ip::address own = listeners_->endpoint().address();
-  std::vector<quorum::Location> locations = locator_.grants();
-  locations.insert(locations.begin(),
-                   {options_.self, claim_.instance, own.is_unspecified() ? "" : own.to_string(), options_.directory});
-  quorum::append_locations(*message, locations);
+  identity_.add_locations(*message, own.is_unspecified() ? "" : own.to_string());
   return quorum::encode_notification(*message);
 }
 
-void ElectionMesh::Impl::revoked(ServerId id) {
-  handler_.on_election_remark(fmt::format(
-      "server {} has another data directory now, so its earlier address is no longer used", id.value));
-  peer(id)->reconnect();
-}
-
-void ElectionMesh::Impl::located(const quorum::Location& location, const std::string& host) {
-  handler_.on_election_remark(
-      fmt::format("found server {} at {}, to which {} does not resolve; that address is used if the name fails",
-                  location.server.value, location.address, host));
-  peer(location.server)->retry();
-  schedule_batch();
-}
-
 FallbackAddress ElectionMesh::Impl::fallback_address(ServerId peer) const {
-  if (!locator_.tracks(peer)) return nullptr;
-  return [this, peer] { return locator_.address_of(peer); };
+  if (!identity_.may_locate(peer)) return nullptr;
+  return [this, peer] { return identity_.fallback_address(peer); };
 }
 
 // --- Batches and the end
@@ -536,12 +483,13 @@ void ElectionMesh::Impl::schedule_batch() {
 void ElectionMesh::Impl::shut() {
   shut_ = true;
   refresh_timer_.cancel();
-  locator_.set_members({});
+  identity_timer_.cancel();
   listeners_.reset();
   for (const auto& handshake : std::exchange(handshakes_, {})) handshake->cancel();
   for (const auto& greeting : std::exchange(greetings_, {})) greeting->close();
   for (const auto& login : std::exchange(logins_, {})) login->cancel();
-  for (const auto& [id, verifier] : std::exchange(verifiers_, {})) verifier->close();
+  for (const auto& [id, caller] : std::exchange(callers_, {})) caller->release();
+  for (const auto& [id, probe] : std::exchange(probes_, {})) probe->cancel();
   for (const auto& [id, peer] : std::exchange(peers_, {})) peer->leave();
 }
 
@@ -560,7 +508,7 @@ Status ElectionMesh::listen() {
 
 Status ElectionMesh::move(const std::vector<PeerAddress>& own) {
   impl_->options_.own = own;
-  impl_->hello_ = hello_of(impl_->options_, impl_->claim_);
+  impl_->update_hello();
   return impl_->listen();
 }
 
@@ -569,7 +517,7 @@ uint16_t ElectionMesh::port() const {
 }
 
 int64_t ElectionMesh::instance() const {
-  return impl_->claim_.instance;
+  return impl_->identity_.instance();
 }
 
 std::string ElectionMesh::dial_failure(ServerId peer) const {
@@ -586,28 +534,21 @@ FallbackAddress ElectionMesh::fallback_address(ServerId peer) const {
   return impl_->fallback_address(peer);
 }
 
-bool ElectionMesh::reports_location() const {
-  return impl_->reports_location();
+peer_identity::PeerIdentity& ElectionMesh::identity() const {
+  return impl_->identity_;
 }
 
-void ElectionMesh::set_directories(const quorum::DirectoryIds& directories, ServerId leader) {
-  for (const ServerId id : impl_->locator_.set_directories(directories, leader)) impl_->revoked(id);
-}
-
-bool ElectionMesh::take_new_grants() {
-  return impl_->locator_.take_news();
+void ElectionMesh::carry_out_decisions() {
+  impl_->carry_out_decisions();
 }
 
 void ElectionMesh::reconnect(ServerId peer) {
-  impl_->locator_.note_disconnected(peer);
-  if (impl_->configured_.contains(peer)) impl_->peer(peer)->reconnect();
+  impl_->reconnect(peer);
 }
 
 void ElectionMesh::set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers,
                              int64_t config_version) {
-  impl_->claim_.config_version = config_version;
-  impl_->hello_ = hello_of(impl_->options_, impl_->claim_);
-  impl_->set_peers(peers);
+  impl_->set_peers(peers, config_version);
 }
 
 void ElectionMesh::send(ServerId to, const quorum::Notification& message) {

@@ -14,12 +14,8 @@
 // 2. Connections that have not said hello are few, and each has a deadline.
 // 3. A message to a peer without a connection waits, until a newer one replaces it; nothing else is
 //    queued.
-// 4. With `verifies_addresses`, a caller that fails the check (address_verifier.h) is not heard, and does not
-//    displace the member's connection.
-// 5. With `verifies_addresses`, a caller with a later configuration may have moved. If its certificate, or
-//    the address at which it awaits the call, is not the configured one, it is heard as a stranger. It then
-//    has no vote, but can report that configuration.
-// 6. Without `verifies_addresses`, a member whose name fails is also dialed where peer_locator.h finds it.
+// 4. It decides nothing about a caller's identity. It reports to PeerIdentity
+//    (server/peer_identity/identity.h), and carries out the decisions.
 #pragma once
 
 #include <cstdint>
@@ -31,12 +27,15 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
-#include "protocol/quorum/directory_ids.h"
 #include "protocol/quorum/records.h"
 #include "server/net/peers/peer_address.h"
 
 namespace boost::asio {
 class io_context;
+}
+
+namespace paddock::peer_identity {
+class PeerIdentity;
 }
 
 namespace paddock::net {
@@ -118,15 +117,11 @@ class ElectionMesh {
   bool shares_port(ServerId peer) const;
   // For dialing another port of this peer. The result must not outlive the mesh.
   FallbackAddress fallback_address(ServerId peer) const;
-  // The table of the established leader under which this server serves; otherwise an empty one.
-  void set_directories(const quorum::DirectoryIds& directories, ServerId leader);
-  // Call it after each batch on an established leader. Returns true if the peers need a notification, because
-  // this server has granted a member's address.
-  bool take_new_grants();
+  // The host reports its role and its learner links there, and then calls carry_out_decisions().
+  peer_identity::PeerIdentity& identity() const;
+  void carry_out_decisions();
   // Drops the connection to a member whose address has changed, and dials it.
   void reconnect(ServerId peer);
-  // Whether notifications carry addresses (rule "stale names").
-  bool reports_location() const;
   // Who is configured, and where; replaces what was said before. Connections that are there stay.
   void set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers, int64_t config_version = 0);
   // Requires: not to oneself. To a peer whose address is not known it waits for one.

@@ -44,13 +44,13 @@ bool is_answer(const error_code& error) {
   return error && error != asio::error::timed_out;
 }
 
+}  // namespace
+
 std::string source_of(Stream& stream) {
   error_code gone;
   const tcp::endpoint remote = stream.socket().remote_endpoint(gone);
   return gone ? "" : unmapped(remote.address()).to_string();
 }
-
-}  // namespace
 
 ElectionPeer::ElectionPeer(asio::io_context& io, ServerId id, ElectionPeerOwner& owner)
     : io_(io), id_(id), owner_(&owner), first_rest_ms_(owner.options().first_rest_ms), rest_timer_(io) {}

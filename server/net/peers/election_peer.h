@@ -38,6 +38,9 @@ namespace paddock::net {
 
 struct ElectionMeshOptions;
 
+// The numeric address at the other end. Empty if the connection has ended.
+std::string source_of(Stream& stream);
+
 // What a peer tells the mesh.
 class ElectionPeerOwner {
  public:

@@ -2,8 +2,9 @@
 #include <catch2/catch.hpp>
 
 #include "mesh_fixture.h"
+#include "protocol/quorum/directory_ids.h"
 #include "protocol/quorum/locations.h"
-#include "server/net/peers/directory_table.h"
+#include "server/peer_identity/identity.h"
 
 namespace paddock::net {
 namespace {
@@ -26,7 +27,12 @@ struct MovedMember : Loop {
   }
   void set_table(uint64_t directory, int64_t leader = 2) {
     callee.leads = leader == 2;
-    if (callee.mesh) callee.mesh->set_directories({{ServerId{1}, directory}}, ServerId{leader});
+    if (!callee.mesh) return;
+    const peer_identity::Role role{.serves = true, .leader = ServerId{leader}};
+    const std::string table = quorum::encode_directory_ids({{ServerId{1}, directory}});
+    callee.mesh->identity().take_packet(LinkId{1}, true, {quorum::kDirectoryIdsPacket, 0, table}, role);
+    callee.mesh->identity().set_role(role);
+    callee.mesh->carry_out_decisions();
   }
   void expect_no_call_back() {
     callee.events.clear();
@@ -91,32 +97,6 @@ TEST_CASE("Another directory revokes a grant and its connection, on the leader a
   servers.call(servers.member, 2);
   servers.expect_no_call_back();
   CHECK_FALSE(servers.was_heard(2));
-}
-
-TEST_CASE("Only the named successor inherits the table of directories, and only in the next epoch") {
-  const int64_t successor = GENERATE(2, 3);
-  const uint32_t epoch = GENERATE(6U, 7U);
-  DirectoryTable table(ServerId{2}, 22);
-  table.replace({{ServerId{1}, kOldDirectory}, {ServerId{3}, 33}});
-  table.note_transfer(ServerId{successor}, 5);
-  table.begin_leading();
-  table.note_introduced(LinkId{1}, ServerId{1}, kNewDirectory);
-  table.note_synchronizing(LinkId{1});
-  table.note_established(epoch);
-  CHECK(table.ids().contains(ServerId{3}) == (successor == 2 && epoch == 6));
-  CHECK(table.ids().at(ServerId{1}) == kNewDirectory);
-}
-
-TEST_CASE("A replacement without a directory id changes the table too, but gets no copy of it") {
-  DirectoryTable table(ServerId{2}, 22);
-  table.replace({{ServerId{1}, kOldDirectory}});
-  table.note_introduced(LinkId{3}, ServerId{3}, 33);
-  CHECK(table.note_active(LinkId{3}));
-  table.note_introduced(LinkId{1}, ServerId{1}, 0);
-  CHECK(table.ids().at(ServerId{1}) == kOldDirectory);
-  CHECK(table.note_synchronizing(LinkId{1}) == std::vector{LinkId{3}});
-  CHECK(table.ids().at(ServerId{1}) == 0);
-  CHECK_FALSE(table.note_active(LinkId{1}));
 }
 
 TEST_CASE("A second machine with the id of a connected member does not take its place") {

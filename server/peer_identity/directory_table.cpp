@@ -1,6 +1,6 @@
-#include "server/net/peers/directory_table.h"
+#include "server/peer_identity/directory_table.h"
 
-namespace paddock::net {
+namespace paddock::peer_identity {
 
 void DirectoryTable::begin_leading() {
   replace({{self_, directory_}});
@@ -59,4 +59,4 @@ bool DirectoryTable::record(ServerId server, uint64_t directory) {
   return true;
 }
 
-}  // namespace paddock::net
+}  // namespace paddock::peer_identity

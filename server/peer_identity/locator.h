@@ -1,8 +1,12 @@
-// PeerLocator: the numeric addresses at which members run, for use while their names are stale or missing
-// (rule "stale names"). It tracks only members that are configured by name.
+// Locator: the numeric addresses at which members run, for use while their names are stale or missing (rule
+// "stale names"). It tracks only members that are configured by name.
 //
-// Owner: the election mesh, which passes it only the reports of authenticated members of this cluster.
-// Threads: the loop thread.
+// Example: the pod of server 1 returns at a new address, and asks leader 3 to call it. Its claim names the
+// data directory that the leader has last synchronized, so the leader probes that address and calls it. The
+// leader's notifications then carry the grant to server 2, which probes the address too.
+//
+// Owner: PeerIdentity, which passes it only the reports of authenticated members of this cluster.
+// Threads: one.
 //
 // Invariants
 // 1. It accepts an address if the member's name resolves to it, or if the reported process answers a probe
@@ -16,37 +20,31 @@
 // 7. Another directory in that table revokes the grant.
 #pragma once
 
-#include <boost/asio/io_context.hpp>
-#include <chrono>
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "protocol/base/result.h"
 #include "protocol/quorum/directory_ids.h"
 #include "protocol/quorum/locations.h"
-#include "server/net/peers/address_verifier.h"
+#include "server/peer_identity/context.h"
 
-namespace paddock::net {
+namespace paddock::peer_identity {
 
-class PeerLocator {
+class Locator {
  public:
-  // Called when a probe has found a member at an address to which `host` does not resolve.
-  using OnFound = std::function<void(const quorum::Location&, const std::string& host)>;
+  explicit Locator(Context& context) : context_(context) {}
 
-  // `options` must outlive it.
-  PeerLocator(boost::asio::io_context& io, const ElectionMeshOptions& options, OnFound on_found);
-
-  // Replaces the earlier members. With none, no probe remains.
-  void set_members(const std::map<ServerId, std::vector<PeerAddress>>& members);
+  // Call it when Context::members has changed.
+  void update_members();
   bool tracks(ServerId server) const { return members_.contains(server); }
-
-  // See ElectionMesh::set_directories(). Returns the members whose addresses are revoked.
-  std::vector<ServerId> set_directories(const quorum::DirectoryIds& directories, ServerId leader);
+  // The table of the established leader under which this server serves; otherwise an empty one.
+  void set_directories(const quorum::DirectoryIds& directories, ServerId leader);
 
   void note_connected(ServerId server);
   // The connected process has identified itself. Returns false if that revokes its address.
@@ -54,11 +52,11 @@ class PeerLocator {
   void note_disconnected(ServerId server);
   // From the leader, or from a server that serves under it.
   void take_grant(const quorum::Location& location);
-  // The member's own report. `is_vacant`: this server leads, and has no learner with that id.
-  void take_claim(const quorum::Location& location, bool is_vacant);
-  // On a leader: why the claim gets no grant, for the log. Empty if it needs none or this was returned
-  // before.
-  std::string take_refusal(const quorum::Location& claim);
+  // The member's own report.
+  void take_claim(const quorum::Location& location);
+  // On a leader: logs why a process that asks to be called gets no grant, once, if it needs one.
+  void explain_wait(const quorum::Location& claim);
+  void take_probe_result(ProbeId probe, const Result<int64_t>& found);
   // Whether grants() may have grown since the last call.
   bool take_news() { return std::exchange(has_news_, false); }
 
@@ -67,11 +65,10 @@ class PeerLocator {
   std::vector<quorum::Location> grants() const;
 
  private:
-  using Clock = std::chrono::steady_clock;
   struct Member {
-    PeerAddress configured;
+    Address configured;
     std::optional<quorum::Location> grant = {};
-    std::optional<int64_t> refused_instance = {};
+    std::optional<int64_t> explained_instance = {};
     // The rest ends with the connection.
     bool is_connected = false;
     std::optional<int64_t> connected_instance = {};
@@ -79,23 +76,23 @@ class PeerLocator {
     std::optional<quorum::Location> location = {};
   };
   struct Probe {
+    ProbeId id;
     quorum::Location location;
-    Clock::time_point started;
-    std::shared_ptr<AddressVerifier> verifier;
+    Instant started;
+    bool has_failed = false;
   };
 
-  bool leads() const { return !directories_.empty() && leader_ == options_.self; }
+  bool leads() const { return !directories_.empty() && leader_ == context_.options.self; }
   bool is_confirmed(const quorum::Location& location) const;
   bool is_replaced(const quorum::Location& location) const;
   bool revoke_if_replaced(ServerId server);
+  void consider_claim(const quorum::Location& location, bool is_vacant);
   bool accepts(const quorum::Location& location) const;
   void accept(const quorum::Location& location);
-  void probe(const quorum::Location& location, PeerAddress address);
+  void probe(const quorum::Location& location);
   void end_probes(const std::function<bool(const Probe&)>& matches);
 
-  boost::asio::io_context& io_;
-  const ElectionMeshOptions& options_;
-  const OnFound on_found_;
+  Context& context_;
   std::map<ServerId, Member> members_;
   quorum::DirectoryIds directories_;
   ServerId leader_;
@@ -103,7 +100,4 @@ class PeerLocator {
   std::list<Probe> probes_;  // in flight or failed
 };
 
-// Whether the first address has a host name, and not a number.
-bool is_named(const std::vector<PeerAddress>& addresses);
-
-}  // namespace paddock::net
+}  // namespace paddock::peer_identity

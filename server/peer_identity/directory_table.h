@@ -1,7 +1,7 @@
 // DirectoryTable: the data directory that the leader has last synchronized for each server (rule "stale
 // names"). The leader fills it, and its learners hold a copy. It is never stored. Pure.
 //
-// Owner: the host's Peers, which reports the packets of the learner links. Threads: the loop thread.
+// Owner: PeerIdentity, which reports the packets of the learner links. Threads: one.
 //
 // Invariants
 // 1. An entry changes when a synchronization begins, so the learners hear of it before that directory votes.
@@ -17,7 +17,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/quorum/directory_ids.h"
 
-namespace paddock::net {
+namespace paddock::peer_identity {
 
 class DirectoryTable {
  public:
@@ -60,4 +60,4 @@ class DirectoryTable {
   uint32_t inherited_epoch_ = 0;
 };
 
-}  // namespace paddock::net
+}  // namespace paddock::peer_identity
