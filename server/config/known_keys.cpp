@@ -233,6 +233,7 @@ constexpr auto kKeys = std::to_array<KnownKey>({
     {"paddock.etcd.strictReconfigCheck", kFlag},
     {"paddock.etcd.tls"},
     {"paddock.etcd.tokenTtlSeconds", kPropertyNumber},
+    {"paddock.followMovedPeers", kFlag},
     {"paddock.followerCommit", kFlag},
     {"paddock.hardening"},
     {"paddock.history.hours", kPropertyNumber},

@@ -32,6 +32,7 @@ struct Options {
   int64_t instance = 0;              // a random number that identifies this process
   uint64_t directory = 0;            // the id of this server's data directory; 0: it has none
   bool verifies_addresses = false;   // paddock.verifyPeerAddresses
+  bool follows_moved_peers = false;  // paddock.followMovedPeers
   int64_t connect_timeout_ms = 5000;
 };
 

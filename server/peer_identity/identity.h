@@ -5,15 +5,26 @@
 // "Smaller" and "larger" compare the caller's id with this server's. A smaller id is called back, so it is
 // heard only at an address that this server dials. A larger id is heard on its own connection.
 //
-//   situation               default                                  verifyPeerAddresses
-//   ----------------------  ---------------------------------------  ----------------------------------------
-//   a moved pod             the leader grants its address            observes until DNS finds it
-//   a replacement           smaller: waits for DNS; larger: admitted waits for DNS
-//   a returning original    smaller: not called; larger: admitted (*) refused, but it may observe
-//   a clone                 smaller: granted; larger: admitted (*)   refused, but it may observe
-//   a member behind NAT     admitted, and gets no grant              admitted
-//   Apache ZooKeeper        admitted, and gets no grant              cannot join
-//   a leader of 0.4.0       its grants are used                      its grants are ignored
+//   situation               default                      followMovedPeers        verifyPeerAddresses
+//   ----------------------  ---------------------------  ----------------------  -------------------------
+//   a moved pod: same data  smaller: waits for DNS       the leader grants its   observes without a vote
+//   at a new address        larger: admitted             address                 until DNS finds it
+//
+//   a replacement: a new    smaller: waits for DNS       as by default; it ends  waits for DNS
+//   data directory          larger: admitted             its predecessor's grant
+//
+//   a returning original    smaller: not called          as by default           refused, but it may observe
+//                           larger: admitted (*)
+//
+//   a clone                 smaller: not called          smaller: granted (*)    refused, but it may observe
+//                           larger: admitted (*)         larger: admitted (*)
+//
+//   a member behind NAT     admitted                     gets no grant           admitted
+//
+//   Apache ZooKeeper        admitted                     gets no grant           cannot join
+//
+//   a leader of 0.4.0 or    its grants are ignored       its grants are used     its grants are ignored
+//   0.5.0
 //
 // (*) Two quorums can result; docs/failure-model.md lists these exceptions. verifier.h, locator.h
 // and directory_table.h state the rules.

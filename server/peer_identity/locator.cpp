@@ -60,6 +60,7 @@ void Locator::note_connected(ServerId server) {
   if (!tracks(server)) return;
   Member& member = members_.at(server);
   member.is_connected = true;
+  member.unanswered_requests = 0;
   member.connected_instance.reset();
   member.claim.reset();
 }
@@ -77,7 +78,7 @@ bool Locator::note_process(const quorum::Location& process) {
 void Locator::note_disconnected(ServerId server) {
   if (!tracks(server)) return;
   Member& member = members_.at(server);
-  member = Member{member.configured, member.grant, member.explained_instance};
+  member = Member{member.configured, member.grant, member.explained_instance, member.unanswered_requests};
 }
 
 // --- Claims and grants
@@ -105,6 +106,7 @@ void Locator::consider_claim(const quorum::Location& location, bool is_vacant) {
 }
 
 void Locator::take_grant(const quorum::Location& location) {
+  if (!context_.options.follows_moved_peers) return;
   const auto address = numeric_address(location.address);
   if (!address || is_unspecified(*address) || !tracks(location.server)) return;
   // It comes from an earlier leader.
@@ -127,13 +129,19 @@ void Locator::accept(const quorum::Location& location) {
 }
 
 void Locator::explain_wait(const quorum::Location& claim) {
+  constexpr int kLastingRequests = 3;
   if (!leads() || !tracks(claim.server)) return;
   Member& member = members_.at(claim.server);
   const auto address = numeric_address(claim.address);
   if (!address || context_.local.resolves_to(member.configured.host, claim.address)) return;
   const char* reason = "this leader does not know its data directory";
-  if (is_confirmed(claim)) return;
-  if (is_replaced(claim) && claim.directory != 0 && directories_.at(claim.server) != 0) {
+  if (is_confirmed(claim)) {
+    // Behind NAT, the name resolves to another address and still leads to the caller.
+    if (context_.options.follows_moved_peers || member.is_connected) return;
+    member.unanswered_requests = std::min(member.unanswered_requests + 1, kLastingRequests);
+    if (member.unanswered_requests < kLastingRequests) return;
+    reason = "paddock.followMovedPeers is off. If that machine is a clone, stop it";
+  } else if (is_replaced(claim) && claim.directory != 0 && directories_.at(claim.server) != 0) {
     reason =
         "another data directory was last synchronized under its id. If that machine has been replaced, stop "
         "it and erase its data";

@@ -18,6 +18,8 @@
 //    synchronized for the member. A replaced machine could otherwise complete a second quorum.
 // 6. It passes a grant on, or applies it again after a failure, only while its leader's table confirms it.
 // 7. Another directory in that table revokes the grant.
+// 8. Without Options::follows_moved_peers it accepts no address, so it grants none and passes none on. A
+//    block-level clone has its original's directory, and would get the grant.
 #pragma once
 
 #include <cstdint>
@@ -69,6 +71,7 @@ class Locator {
     Address configured;
     std::optional<quorum::Location> grant = {};
     std::optional<int64_t> explained_instance = {};
+    int unanswered_requests = 0;  // since its last connection
     // The rest ends with the connection.
     bool is_connected = false;
     std::optional<int64_t> connected_instance = {};

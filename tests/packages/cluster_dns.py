@@ -12,6 +12,7 @@ import time
 
 ADDRESS = "10.0.1.1"  # the router of the first pod
 HEADLESS, SERVICE = "paddock-headless", "paddock"
+API_ADDRESS = "10.0.1.1"  # of the API server, which nothing calls
 
 
 class Query(socketserver.BaseRequestHandler):
@@ -33,6 +34,7 @@ class ClusterDns(socketserver.UDPServer):
     def __init__(self):
         super().__init__((ADDRESS, 53), Query)
         self.cache_s = self.endpoint_delay_s = 0
+        self.api_addresses = [API_ADDRESS]
         self.own_names = {}  # address: pod
         self.changes = [(0, {})]  # when each set of endpoints takes effect
         self.cache = {}  # name: (time of the lookup, addresses)
@@ -53,6 +55,8 @@ class ClusterDns(socketserver.UDPServer):
         self.cache = {}
 
     def resolve(self, name, client=None):
+        if name == "kubernetes.default.svc":
+            return self.api_addresses
         pod, _, domain = name.partition(".")
         if domain in ("", HEADLESS) and self.own_names.get(client) == pod:
             return [client]

@@ -72,6 +72,7 @@ class Pod:
         self.environment = {
             "PATH": f"{cluster.programs}:/usr/sbin:/usr/bin:/sbin:/bin", "HOSTNAME": self.name, "ZOO_DATA_DIR": str(data),
             "ZOO_LOG_DIR": f"{data}/logs", "ZOO_CONF_DIR": f"{data}/conf", "ZOOCFGDIR": f"{data}/conf",
+            "KUBERNETES_SERVICE_HOST": cluster_dns.API_ADDRESS,
             **{variable["name"]: variable["value"].replace("$(POD_NAME)", self.name) for variable in self.container["env"]}}
         if self.environment["ZOO_CONF_DIR"] == f"{data}/conf":
             shutil.rmtree(data / "conf", ignore_errors=True)  # it is the container's

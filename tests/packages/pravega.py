@@ -158,11 +158,12 @@ class Membership(OperatorCase):
         self.assertLessEqual(int(re.search(r"JOIN_PATIENCE_S:-(\d+)", script)[1]), 20)
 
     def test_the_first_pod_founds_nothing_while_dns_is_down(self):
-        self.cluster.create(0, outdated(self.stateful, KUBERNETES_SERVICE_HOST="10.0.1.1")["spec"]["template"])
+        known, self.cluster.dns.api_addresses = self.cluster.dns.api_addresses, []
+        self.cluster.create(0, self.stateful["spec"]["template"])
         pod = self.cluster.pods[0]
         self.assertEqual(pod.process.wait(PATIENCE_S), 1)
         self.assertIn("check the cluster's DNS", pod.log.read_text())
-        self.cluster.dns.cache["kubernetes.default.svc"] = (math.inf, ["10.0.1.1"])
+        self.cluster.dns.api_addresses = known
         self.until("it serves", pod.mode)
 
 

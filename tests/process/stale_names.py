@@ -8,6 +8,7 @@ It runs in its own namespaces, where each server has its own /etc/hosts and ther
 import os
 import shutil
 import signal
+import subprocess
 import sys
 from pathlib import Path
 
@@ -74,6 +75,7 @@ class ZooKeeperStart(NamedCase):
                                  hosts=[("127.0.0.1", hosts.wrapper) for hosts in self.hosts.values()])
         self.addCleanup(self.ensemble.kill)
         for member in self.ensemble:
+            member.environment["KUBERNETES_SERVICE_HOST"] = "127.0.0.1"  # turns paddock.followMovedPeers on
             for n in NUMBERS:
                 member.settings[f"server.{n}"] = member.settings[f"server.{n}"].replace("127.0.0.1", f"s{n}.pods")
 
@@ -117,6 +119,25 @@ class ZooKeeperStart(NamedCase):
         self.run_and_stop_a_replacement(is_copy)
         self.ensemble.start(1, wait=False)
         self.assert_waits_for_dns("another data directory")
+
+    def test_outside_kubernetes_a_moved_server_waits_for_dns(self):
+        for member in self.ensemble:
+            del member.environment["KUBERNETES_SERVICE_HOST"]
+        ensemble = self.start_with_data()
+        self.make_follow(1)
+        ensemble.kill(1)
+        self.move(1, REFUSING)
+        ensemble.start(1, wait=False)
+        self.assert_waits_for_dns("paddock.followMovedPeers is off")
+
+    def test_the_setting_overrides_the_environment_and_the_check_shows_the_result(self):
+        member = self.ensemble.start()[1]
+        for variable, setting, expected in (("", None, "false"), ("127.0.0.1", None, "true"), ("", "true", "true"),
+                                            ("127.0.0.1", "false", "false")):
+            defines = [f"-Dpaddock.followMovedPeers={setting}"] if setting else []
+            checked = subprocess.run([*self.hosts[1].wrapper, member.program, "--check", *defines, member.directory / "zoo.cfg"], text=True,
+                                     env=member.environment | {"KUBERNETES_SERVICE_HOST": variable}, capture_output=True, check=True)
+            self.assertIn(f"(paddock.followMovedPeers={expected})", checked.stdout)
 
     def test_a_replaced_machine_that_boots_again_stays_out(self):
         self.boot_the_replaced_machine(is_copy=False)
@@ -173,6 +194,7 @@ class ZooKeeperStart(NamedCase):
         settings = ensemble[leader].settings | {"clientPort": free_port(), "dataDir": self.directory / "new" / "data",
                                                 "server.4": f"127.0.1.4:{free_port()}:{free_port()}"}
         added = Member(4, cases.options.server, self.directory / "new", settings, wrapper=Hosts(self.directory / "hosts4").wrapper)
+        added.settings["paddock.followMovedPeers"] = "true"
         ensemble.members[4] = added
         ensemble.start(4)
         moved = min(set(NUMBERS) - {leader})

@@ -1,5 +1,6 @@
 // What an operator wrote about the ports between servers.
 #include <algorithm>
+#include <cstdlib>
 
 #include "protocol/base/text.h"
 #include "protocol/config/urls.h"
@@ -64,6 +65,12 @@ Result<std::string> peer_listen_host(const config::Config& config) {
   return host;
 }
 
+// The kubelet sets this variable in every container.
+bool runs_in_kubernetes() {
+  const char* const host = std::getenv("KUBERNETES_SERVICE_HOST");
+  return host != nullptr && *host != '\0';
+}
+
 }  // namespace
 
 std::vector<net::PeerAddress> peer_addresses(const std::vector<zab::Address>& addresses) {
@@ -119,6 +126,7 @@ Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<
   settings.election.listen_port = static_cast<int32_t>(*listen_port);
   settings.election.listen_on_all = config.flag("quorumListenOnAllIPs", false);
   settings.election.verifies_addresses = config.flag("paddock.verifyPeerAddresses", false);
+  settings.election.follows_moved_peers = config.flag("paddock.followMovedPeers", runs_in_kubernetes());
   settings.election.connect_timeout_ms = *connect_ms;
   settings.election.hello_timeout_ms = *hello_ms > 0 ? *hello_ms : sync_ms;
   settings.election.keep_alive = config.flag("tcpKeepAlive", false);

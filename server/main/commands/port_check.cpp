@@ -14,6 +14,7 @@
 #include "server/net/listener.h"
 #include "server/net/port_reservation.h"
 #include "server/net/tls/tls_context.h"
+#include "server/peer_identity/context.h"
 
 namespace paddock {
 namespace {
@@ -59,6 +60,19 @@ std::string port_line(const Port& port) {
   return fmt::format("port {} ({}): {}; TLS: {}; authentication: {}{}; limits: {}\n", report.name,
                      report.setting, report.address, report.tls, report.access,
                      port.name == "etcd" ? ", and etcd users if enabled" : "", report.limits);
+}
+
+// The default depends on the environment, so the file alone does not show it.
+std::string moved_peers_line(const Settings& settings) {
+  if (!settings.peers || settings.peers->election.verifies_addresses) return "";
+  const auto has_name = [](const auto& entry) {
+    const std::vector<zab::Address>& addresses = entry.second.election;
+    return !addresses.empty() && !peer_identity::numeric_address(addresses.front().host);
+  };
+  if (std::ranges::none_of(settings.membership.members, has_name)) return "";
+  return settings.peers->election.follows_moved_peers
+             ? "moved peers: followed before DNS changes (paddock.followMovedPeers=true)\n"
+             : "moved peers: found through DNS only (paddock.followMovedPeers=false)\n";
 }
 
 std::string certificate_line(const reports::CertificateReport& certificate) {
@@ -109,7 +123,7 @@ Result<std::string> check_ports(const Settings& settings) {
     const bool is_urgent = certificate.seconds_left < reports::kCertificateWarningSeconds;
     (is_urgent ? advice : lines) += certificate_line(certificate);
   }
-  return advice + lines;
+  return advice + lines + moved_peers_line(settings);
 }
 
 }  // namespace paddock

@@ -37,6 +37,7 @@ peer_identity::Options identity_options(const ElectionMeshOptions& options) {
           .instance = std::uniform_int_distribution<int64_t>()(source),
           .directory = options.directory,
           .verifies_addresses = options.verifies_addresses,
+          .follows_moved_peers = options.follows_moved_peers,
           .connect_timeout_ms = options.connect_timeout_ms};
 }
 

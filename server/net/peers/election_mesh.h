@@ -62,6 +62,7 @@ struct ElectionMeshOptions {
   std::shared_ptr<PeerSecurity> security;    // null: nothing is secured
   std::shared_ptr<const PeerLogins> logins;  // null: nobody logs in
   uint64_t directory = 0;                    // the id of this server's data directory; 0: it has none
+  bool follows_moved_peers = false;          // paddock.followMovedPeers
 };
 
 class ElectionHandler {

@@ -21,6 +21,11 @@ struct MovedMember : Loop {
     options.directory = kOldDirectory;
     return options;
   }
+  static ElectionMeshOptions following() {
+    ElectionMeshOptions options;
+    options.follows_moved_peers = true;
+    return options;
+  }
   MovedMember() {
     if (callee.mesh) callee.mesh->set_peers({{ServerId{1}, {{"localhost", port}}}});
     set_table(kOldDirectory);
@@ -49,7 +54,7 @@ struct MovedMember : Loop {
   bool was_heard(int64_t round) const { return std::ranges::count(callee.heard, Heard{1, 1, round}) > 0; }
   std::string fallback() const { return callee.mesh ? callee.mesh->fallback_address(ServerId{1})() : ""; }
 
-  MeshServer callee{*this, 2};
+  MeshServer callee{*this, 2, following()};
   MeshServer name_holder{*this, 1, on_shared_port()};  // only reserves the port
   const int32_t port = name_holder.address().front().port;
   MeshServer member{*this, 1, listening_on("127.0.0.2", port)};
