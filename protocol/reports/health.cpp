@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "protocol/reports/duplicate_ids.h"
 #include "protocol/reports/link_findings.h"
 #include "protocol/reports/replica_comparison.h"
 #include "protocol/reports/server_findings.h"
@@ -252,6 +253,7 @@ void check_ports(const PortsReport& ports, const ServerFindings& out) {
             fmt::format("cannot listen on its {} port, {}", port.name, port.address),
             fmt::format("Its log gives the reason. Free the port, or correct {}.", port.setting));
   }
+  check_duplicate_ids(ports, out);
   if (ports.etcd_key_routes.local_backups) {
     out.add(Condition::etcd_keys_exposed, Severity::info, "etcd keys open to local backups",
             kLocalBackupsRisk, std::string(kLocalBackupsRemedy));
@@ -680,6 +682,7 @@ std::string_view name_of(Condition condition) {
                                                                   "session_limit",
                                                                   "drained",
                                                                   "two_leaders",
+                                                                  "duplicate_id",
                                                                   "standalone",
                                                                   "not_voting",
                                                                   "membership_differs",

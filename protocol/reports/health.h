@@ -41,6 +41,7 @@ enum class Condition : uint8_t {
   session_limit,
   drained,
   two_leaders,
+  duplicate_id,
   standalone,
   not_voting,
   membership_differs,

@@ -18,6 +18,7 @@ constexpr std::string_view kPortLine = "Port: ";
 constexpr std::string_view kCertificateLine = "Certificate: ";
 constexpr std::string_view kLocalBackupsLine = "Etcd keys open to: local backups";
 constexpr std::string_view kPeerPortsLine = "Etcd keys open to: peer ports";
+constexpr std::string_view kDuplicateIdLine = "Duplicate server id: ";
 constexpr std::string_view kProbeLine = "Peer probe: ";
 constexpr std::string_view kProcessLine = "Peer process: ";
 constexpr std::string_view kLoopbackLine = "Peer ports on loopback: ";
@@ -56,6 +57,8 @@ void append_peer_lines(const PortsReport& report, std::string& text) {
                    probe.instance ? std::to_string(*probe.instance) : "-", probe.cause},
                   kMaxSentenceBytes);
   }
+  for (const DuplicateIdReport& each : report.duplicate_ids)
+    append_fields(text, kDuplicateIdLine, {std::to_string(each.server), each.configured, each.refused});
   if (const auto& process = report.process)
     append_fields(text, kProcessLine,
                   {std::to_string(process->instance), std::to_string(process->uptime_ms)});
@@ -74,6 +77,9 @@ void parse_peer_line(std::string_view line, PortsReport& report) {
     if (const auto server = parse_number(probe[0]))
       report.probes.push_back(
           {*server, probe[1], probe[2], result, duration(probe[4]), parse_number(probe[5]), probe[6]});
+  } else if (const auto duplicate = fields_after(kDuplicateIdLine, line); duplicate.size() >= 3) {
+    if (const auto server = parse_number(duplicate[0]))
+      report.duplicate_ids.push_back({*server, duplicate[1], duplicate[2]});
   } else if (const auto process = fields_after(kProcessLine, line); process.size() >= 2) {
     if (const auto instance = parse_number(process[0]))
       report.process = PeerProcess{*instance, duration(process[1])};

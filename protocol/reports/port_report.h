@@ -108,6 +108,13 @@ struct IgnoredMembers {
   std::vector<MemberLine> in_data{};   // a whole configuration; only if the reporting server is not in it
 };
 
+// Two running processes claim one server id, and the reporting server refuses one of them.
+struct DuplicateIdReport {
+  int64_t server = 0;
+  std::string configured{};  // the address at which the admitted one answers
+  std::string refused{};     // the numeric address from which the other one calls
+};
+
 struct PortsReport {
   std::vector<PortReport> list{};
   // Each store lists the certificate that expires first, and up to seven more that expire soon.
@@ -118,6 +125,7 @@ struct PortsReport {
   std::optional<LoopbackReport> loopback{};
   std::vector<PendingAddress> pending_addresses{};
   IgnoredMembers ignored{};
+  std::vector<DuplicateIdReport> duplicate_ids{};
 };
 
 // Selects PortsReport::certificates from all that a server has loaded, the most urgent first.

@@ -62,6 +62,8 @@ class LocalServer {
   virtual bool leads_without(ServerId member) const = 0;
   // The sender has its own data of this server's cluster.
   virtual bool is_of_this_cluster(const quorum::Notification& message) const = 0;
+  // The sender has data of a different cluster. An empty server is of neither kind.
+  virtual bool is_of_another_cluster(const quorum::Notification& message) const = 0;
   // Whether the last successful lookup of `host` returned this numeric address.
   virtual bool resolves_to(const std::string& host, const std::string& address) const = 0;
 };
@@ -87,6 +89,10 @@ struct Inform {
   CallId call;
   std::string frames;
 };
+// Pass the caller's first message to take_first_message(), and keep it for the admission.
+struct ReadFirstMessage {
+  CallId call;
+};
 // Ask which process listens at the member's configured addresses, and at no others. Pass the answer or the
 // failure to take_probe_result().
 struct StartProbe {
@@ -111,7 +117,14 @@ struct Reconnect {
 struct Remark {
   std::string text;
 };
-using Decision = std::variant<Admit, Dismiss, Inform, StartProbe, CancelProbe, DialMember,
+using Decision = std::variant<Admit, Dismiss, Inform, ReadFirstMessage, StartProbe, CancelProbe, DialMember,
                               Reconnect, Remark>;
+
+// For health: two running processes claim this id, and this server refuses one of them.
+struct DuplicateId {
+  ServerId server;
+  std::string configured;  // the address at which the admitted one answers
+  std::string refused;     // the numeric address from which the other one calls
+};
 
 }  // namespace paddock::peer_identity

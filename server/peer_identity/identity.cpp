@@ -24,6 +24,7 @@ void PeerIdentity::set_members(std::map<ServerId, Addresses> members, int64_t co
     const auto found = context_.members.find(server);
     if (found != context_.members.end() && found->second == addresses) continue;
     verifier_.forget(server);
+    rivals_.forget(server);
   }
   locator_.update_members();
 }
@@ -31,10 +32,11 @@ void PeerIdentity::set_members(std::map<ServerId, Addresses> members, int64_t co
 void PeerIdentity::tick(Instant now) {
   context_.now = now;
   verifier_.tick();
+  rivals_.tick();
 }
 
 std::optional<Instant> PeerIdentity::wake_at() const {
-  return verifier_.wake_at();
+  return context_.options.verifies_addresses ? verifier_.wake_at() : rivals_.wake_at();
 }
 
 // --- What this server sends
@@ -48,6 +50,11 @@ std::string PeerIdentity::hello() const {
   return quorum::encode_hello({context_.options.self, address});
 }
 
+// With verifies_addresses, the hello does that.
+bool PeerIdentity::identifies_process() const {
+  return !context_.options.verifies_addresses && !own_.empty();
+}
+
 // The own line may have a number where the others' files have a name. The first votes precede set_members().
 bool PeerIdentity::reports_location() const {
   if (context_.options.verifies_addresses || own_.empty()) return false;
@@ -57,7 +64,7 @@ bool PeerIdentity::reports_location() const {
 
 // Two replaced pods cannot call each other, so each server also passes on its leader's grants.
 void PeerIdentity::add_locations(quorum::Notification& message, const std::string& own_address) const {
-  if (!reports_location()) return;
+  if (!identifies_process()) return;
   const Options& options = context_.options;
   std::vector<quorum::Location> locations = locator_.grants();
   locations.insert(locations.begin(), {options.self, options.instance, own_address, options.directory});
@@ -76,22 +83,43 @@ void PeerIdentity::take_caller(const Caller& caller, Instant now) {
   if (caller.hello.address == quorum::kProbeAddress)
     return context_.decide(Dismiss{caller.call, quorum::encode_identity(instance())});
   if (verifier_.take_caller(caller)) return;
+  if (rivals_.take_caller(caller)) return;
   context_.admit(caller);
+}
+
+void PeerIdentity::take_first_message(CallId call, std::string_view body, Instant now) {
+  context_.now = now;
+  const auto server = rivals_.claimed_by(call);
+  if (!server) return;
+  auto message = quorum::decode_notification(body);
+  if (!message) return rivals_.identify(call, std::nullopt);
+  const auto claim = claim_among(quorum::take_locations(*message), *server, "");
+  rivals_.identify(call, rival_instance(claim, *message));
+}
+
+// An empty replacement has no cluster yet, but must not be thrown out while it copies the data.
+std::optional<int64_t> PeerIdentity::rival_instance(const std::optional<quorum::Location>& claim,
+                                                    const quorum::Notification& message) const {
+  if (!claim || !identifies_process() || context_.local.is_of_another_cluster(message)) return std::nullopt;
+  return claim->instance;
 }
 
 void PeerIdentity::take_probe_result(ProbeId probe, const Result<int64_t>& found, Instant now) {
   context_.now = now;
   verifier_.take_probe_result(probe, found);
+  rivals_.take_probe_result(probe, found);
   locator_.take_probe_result(probe, found);
 }
 
 // --- Election connections
 
 void PeerIdentity::note_connected(ServerId server) {
+  rivals_.set_connected(server, std::nullopt);
   locator_.note_connected(server);
 }
 
 void PeerIdentity::note_disconnected(ServerId server) {
+  rivals_.set_connected(server, std::nullopt);
   locator_.note_disconnected(server);
 }
 
@@ -110,6 +138,7 @@ bool PeerIdentity::take_notification(ServerId from, quorum::Notification& messag
   const std::vector<quorum::Location> locations = quorum::take_locations(message);
   const auto claim = claim_among(locations, from, source);
   if (!claim) return true;
+  rivals_.set_connected(from, rival_instance(claim, message));
   if (!locator_.note_process(*claim)) return false;
   if (!context_.local.is_of_this_cluster(message)) return true;
   locator_.take_claim(*claim);

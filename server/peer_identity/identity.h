@@ -13,10 +13,14 @@
 //   a replacement: a new    smaller: waits for DNS       as by default; it ends  waits for DNS
 //   data directory          larger: admitted             its predecessor's grant
 //
-//   a returning original    smaller: not called          as by default           refused, but it may observe
-//                           larger: admitted (*)
+//   a returning original,   refused, and reported to     as by default           refused
+//   or a clone, while its   health, if the rival answers
+//   rival is connected      at the configured address
 //
-//   a clone                 smaller: not called          smaller: granted (*)    refused, but it may observe
+//   a returning original    smaller: not called          as by default           refused, but it may observe
+//   otherwise               larger: admitted (*)
+//
+//   a clone otherwise       smaller: not called          smaller: granted (*)    refused, but it may observe
 //                           larger: admitted (*)         larger: admitted (*)
 //
 //   a member behind NAT     admitted                     gets no grant           admitted
@@ -26,7 +30,7 @@
 //   a leader of 0.4.0 or    its grants are ignored       its grants are used     its grants are ignored
 //   0.5.0
 //
-// (*) Two quorums can result; docs/failure-model.md lists these exceptions. verifier.h, locator.h
+// (*) Two quorums can result; docs/failure-model.md lists these exceptions. verifier.h, rivals.h, locator.h
 // and directory_table.h state the rules.
 //
 // Owner: the election mesh. Threads: one. After each input, the host carries out all of take_decision(). It
@@ -50,6 +54,7 @@
 #include "server/peer_identity/decisions.h"
 #include "server/peer_identity/directory_table.h"
 #include "server/peer_identity/locator.h"
+#include "server/peer_identity/rivals.h"
 #include "server/peer_identity/verifier.h"
 
 namespace paddock::peer_identity {
@@ -68,8 +73,8 @@ class PeerIdentity {
   int64_t instance() const { return context_.options.instance; }
   // The bytes with which this server opens an election connection.
   std::string hello() const;
-  // Whether notifications carry locations. A request to be called back then carries one too.
-  bool reports_location() const;
+  // Whether notifications identify this process. A request to be called back then carries one too.
+  bool identifies_process() const;
   // Call it each time that a notification leaves, so that a repeated one carries no revoked address.
   // `own_address` is numeric, or empty if this server listens on all its addresses.
   void add_locations(quorum::Notification& message, const std::string& own_address) const;
@@ -77,6 +82,7 @@ class PeerIdentity {
   bool may_locate(ServerId server) const { return locator_.tracks(server); }
   // A numeric address to dial if the member's name fails, or an empty string.
   std::string fallback_address(ServerId server) const { return locator_.address_of(server); }
+  std::vector<DuplicateId> duplicate_ids(Instant now) const { return rivals_.duplicate_ids(now); }
 
   // --- The configuration and the time
   void set_own_addresses(Addresses own) { own_ = std::move(own); }
@@ -89,6 +95,8 @@ class PeerIdentity {
   std::optional<quorum::ElectionHello> screen(const quorum::ElectionHello& hello,
                                               bool has_other_certificate) const;
   void take_caller(const Caller& caller, Instant now);
+  // `body` is empty if the connection has ended without a message.
+  void take_first_message(CallId call, std::string_view body, Instant now);
   // `found`: the instance that has answered.
   void take_probe_result(ProbeId probe, const Result<int64_t>& found, Instant now);
 
@@ -125,12 +133,16 @@ class PeerIdentity {
   bool take_news();
 
  private:
+  bool reports_location() const;
   std::optional<quorum::Location> claim_among(const std::vector<quorum::Location>& locations, ServerId from,
                                               const std::string& source) const;
+  std::optional<int64_t> rival_instance(const std::optional<quorum::Location>& claim,
+                                        const quorum::Notification& message) const;
   void take_grants(const std::vector<quorum::Location>& locations, const quorum::Notification& message);
 
   Context context_;
   Verifier verifier_{context_};
+  Rivals rivals_{context_};
   Locator locator_{context_};
   DirectoryTable directories_;
   Addresses own_;

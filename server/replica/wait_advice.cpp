@@ -309,12 +309,14 @@ Sentences sentences_of(const WaitState& state) {
                 "This server serves clients, but is not ready until that name resolves to it",
                 "If that takes longer than DNS caches a name, check the DNS record and firewalls"};
       }
-      return {fmt::format("{} refuses this server, because it does not find it at {}, the peer address of "
-                          "this member",
-                          servers, wait.reason),
-              "Start this server at that address, and check DNS and firewalls",
-              "If it has moved for good, register its new address with `etcdctl member update` or `paddock "
-              "reconfig`: see docs/etcd-members.md"};
+      return {
+          fmt::format("{} refuses this server, because it does not find it at {}, the peer address of "
+                      "this member",
+                      servers, wait.reason),
+          "Start this server at that address, and check DNS and firewalls. If another machine has replaced "
+          "it, stop it and erase its data",
+          "If it has moved for good, register its new address with `etcdctl member update` or `paddock "
+          "reconfig`: see docs/etcd-members.md"};
     case WaitKind::lacks_commits:
       text = {
           fmt::format("{} the committed transaction {}, so this server keeps its data and refuses such a "

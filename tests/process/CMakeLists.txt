@@ -110,6 +110,7 @@ if(TARGET paddockd)
   # Ten times the time a node that 5,000,000 of them may take: other tests run beside it.
   paddock_process_test(restart "${process}/restart.py" ${server} --nodes 300000 --seconds 3)
   paddock_process_test(stale_names "${process}/stale_names.py" ${server})
+  paddock_process_test(duplicate_ids "${process}/duplicate_ids.py" ${server})
   paddock_process_test(member_addresses "${process}/member_addresses.py" ${server} --shell $<TARGET_FILE:paddock>)
   paddock_process_test(stalled_leader "${process}/stalled_leader.py" ${server})
   paddock_process_test(slow_peers "${process}/slow_peers.py" ${server} --shim "${slow_sync_shim}")

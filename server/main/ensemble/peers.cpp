@@ -273,6 +273,8 @@ void Peers::tick() {
 void Peers::describe_links(reports::PortsReport& report) const {
   monitor_.describe(now().monotonic, report);
   address_changes_.describe(report);
+  for (const peer_identity::DuplicateId& each : mesh_.identity().duplicate_ids(now().monotonic))
+    report.duplicate_ids.push_back({each.server.value, each.configured, each.refused});
 }
 
 // --- PeerIdentity
@@ -328,6 +330,11 @@ bool Peers::is_of_this_cluster(const quorum::Notification& message) const {
   const auto sender = zab::decode_log_summary(message.extension);
   return sender && sender->promises == zab::LogSummary::Promises::kept &&
          zab::are_same_cluster(engine_.status().log_summary(), *sender);
+}
+
+bool Peers::is_of_another_cluster(const quorum::Notification& message) const {
+  const auto sender = zab::decode_log_summary(message.extension);
+  return sender && zab::are_different_clusters(engine_.status().log_summary(), *sender);
 }
 
 void Peers::on_learner(net::Stream&& stream, std::string_view received) {

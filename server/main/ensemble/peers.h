@@ -77,6 +77,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   bool has_data() const override;
   bool leads_without(ServerId member) const override { return engine_.status().leads_without(member); }
   bool is_of_this_cluster(const quorum::Notification& message) const override;
+  bool is_of_another_cluster(const quorum::Notification& message) const override;
   void on_learner(net::Stream&& stream, std::string_view received) override;
   void on_etcd_found(const net::PeerAddress& address) override;
   std::string member_directory() override { return directory_source_ ? directory_source_() : ""; }

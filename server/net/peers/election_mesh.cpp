@@ -78,7 +78,7 @@ struct ElectionMesh::Impl : ElectionPeerOwner, peer_identity::LocalServer, std::
   void peer_down(ServerId peer) override;
   void peer_unreachable(ServerId peer, const std::string& why) override;
   void peer_refuses(ServerId peer, const quorum::Refusal& refusal) override;
-  bool reports_location() const override { return identity_.reports_location(); }
+  bool identifies_process() const override { return identity_.identifies_process(); }
   std::string with_locations(std::string frame) const override;
   void peer_request(ServerId peer, std::string_view body, const std::string& source) override;
   FallbackAddress fallback_address(ServerId peer) const override;
@@ -90,6 +90,9 @@ struct ElectionMesh::Impl : ElectionPeerOwner, peer_identity::LocalServer, std::
   bool is_of_this_cluster(const quorum::Notification& message) const override {
     return handler_.is_of_this_cluster(message);
   }
+  bool is_of_another_cluster(const quorum::Notification& message) const override {
+    return handler_.is_of_another_cluster(message);
+  }
   bool resolves_to(const std::string& host, const std::string& address) const override;
 
   // --- The decisions of PeerIdentity
@@ -97,6 +100,7 @@ struct ElectionMesh::Impl : ElectionPeerOwner, peer_identity::LocalServer, std::
   void carry_out(const peer_identity::Admit& decision);
   void carry_out(const peer_identity::Dismiss& decision);
   void carry_out(const peer_identity::Inform& decision);
+  void carry_out(const peer_identity::ReadFirstMessage& decision);
   void carry_out(const peer_identity::StartProbe& decision);
   void carry_out(const peer_identity::CancelProbe& decision);
   void carry_out(const peer_identity::DialMember& decision);
@@ -304,6 +308,13 @@ void ElectionMesh::Impl::carry_out(const peer_identity::Inform& decision) {
   answer(callers_.at(decision.call)->stream(), decision.frames);
 }
 
+void ElectionMesh::Impl::carry_out(const peer_identity::ReadFirstMessage& decision) {
+  callers_.at(decision.call)->read_first_message([this, call = decision.call](const std::string& body) {
+    identity_.take_first_message(call, body, identity_time());
+    carry_out_decisions();
+  });
+}
+
 void ElectionMesh::Impl::carry_out(const peer_identity::StartProbe& decision) {
   std::vector<PeerAddress> addresses = configured_.at(decision.server);
   if (!decision.pinned.empty()) {
@@ -457,7 +468,7 @@ void ElectionMesh::Impl::peer_request(ServerId peer, std::string_view body, cons
 }
 
 std::string ElectionMesh::Impl::with_locations(std::string frame) const {
-  if (frame.empty() || !identity_.reports_location() || !listeners_) return frame;
+  if (frame.empty() || !identity_.identifies_process() || !listeners_) return frame;
   auto message = quorum::decode_notification(std::string_view(frame).substr(sizeof(int32_t)));
   if (!message) return frame;
   const asio::ip::address own = listeners_->endpoint().address();

@@ -82,6 +82,8 @@ class ElectionHandler {
   virtual bool leads_without(ServerId /*member*/) const { return false; }
   // Whether the sender has its own data of this server's cluster. Only then are its addresses used.
   virtual bool is_of_this_cluster(const quorum::Notification& /*message*/) const { return false; }
+  // Whether its data is known to belong to a different cluster. An empty server is of neither kind.
+  virtual bool is_of_another_cluster(const quorum::Notification& /*message*/) const { return false; }
   // Only with a shared port: a connection for LearnerLinks::adopt().
   virtual void on_learner(Stream&& /*stream*/, std::string_view /*received*/) {}
   // Only with a shared port: etcd responds at a peer's address. It is called at each attempt.

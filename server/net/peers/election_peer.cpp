@@ -176,7 +176,7 @@ void ElectionPeer::log_in(Stream stream) {
 void ElectionPeer::introduced(Stream stream, std::string_view received) {
   if (id_ < owner_->options().self) return adopt(std::move(stream), received);
   // The larger id calls back, now that it knows of us.
-  if (owner_->options().verifies_addresses || owner_->reports_location()) {
+  if (owner_->options().verifies_addresses || owner_->identifies_process()) {
     request_call(std::move(stream), received);
   } else {
     Farewell::to(std::move(stream));
@@ -192,7 +192,7 @@ void ElectionPeer::request_call(Stream stream, std::string_view received) {
   };
   request_ = std::make_shared<ElectionConnection>(
       std::move(stream), ElectionConnection::Listener{on_message, [](const std::string&) {}});
-  if (owner_->reports_location()) request_->send(owner_->with_locations(waiting_));
+  if (owner_->identifies_process()) request_->send(owner_->with_locations(waiting_));
   request_->start(received);
 }
 

@@ -52,8 +52,8 @@ class ElectionPeerOwner {
   virtual void peer_down(ServerId peer) = 0;
   virtual void peer_unreachable(ServerId peer, const std::string& why) = 0;
   virtual void peer_refuses(ServerId peer, const quorum::Refusal& refusal) = 0;
-  // Rule "stale names". The message that waits is also sent with each request to be called back.
-  virtual bool reports_location() const { return false; }
+  // If so, the message that waits is also sent with each request to be called back.
+  virtual bool identifies_process() const { return false; }
   // Called whenever a message leaves, so that a repeated one carries no revoked address.
   virtual std::string with_locations(std::string frame) const { return frame; }
   virtual void peer_request(ServerId /*peer*/, std::string_view /*body*/, const std::string& /*source*/) {}

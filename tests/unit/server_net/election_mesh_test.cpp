@@ -7,6 +7,7 @@
 
 #include "mesh_fixture.h"
 #include "protocol/jute/endian.h"
+#include "protocol/quorum/locations.h"
 
 namespace paddock::net {
 namespace {
@@ -16,6 +17,13 @@ using Tcp = Loop::Tcp;
 
 std::string hello(int64_t id, const std::string& address) {
   return quorum::encode_hello({ServerId{id}, address});
+}
+
+// The bytes of that server's vote for itself, which identify its process.
+std::string identified_vote(const MeshServer& server, int64_t id) {
+  Notification message = vote(id);
+  if (server.mesh) quorum::append_locations(message, {{ServerId{id}, server.mesh->instance(), "127.0.0.1"}});
+  return quorum::encode_notification(message);
 }
 
 TEST_CASE("Whoever speaks first, each of two servers hears the other, on one connection") {
@@ -106,7 +114,9 @@ TEST_CASE("The hello of a server comes in one piece, with the address that other
   server.mesh->send(ServerId{9}, vote(3));
   auto peer = loop.accept(acceptor);
   const std::string expected = hello(3, fmt::format("127.0.0.1:{}", server.address()[0].port));
-  CHECK(loop.read(peer, 4096) == expected);  // then it hangs up: the larger id is to call back
+  CHECK(loop.read(peer, expected.size()) == expected);
+  const std::string request = identified_vote(server, 3);  // the larger id is to call back
+  CHECK(loop.read(peer, request.size()) == request);
 }
 
 TEST_CASE("A stranger with a larger id is answered on its connection, in every form of the hello") {
@@ -116,7 +126,7 @@ TEST_CASE("A stranger with a larger id is answered on its connection, in every f
   loop.write(peer, GENERATE(hello(50, "0.0.0.0:1"), hello(50, "")) + quorum::encode_notification(vote(50)));
   loop.until([&] { return server.heard == std::vector<Heard>{{50, 50, 1}}; });
   server.mesh->send(ServerId{50}, vote(3));
-  const std::string answer = quorum::encode_notification(vote(3));
+  const std::string answer = identified_vote(server, 3);
   CHECK(loop.read(peer, answer.size()) == answer);
   peer.close();
   loop.until([&] { return server.events == "up 50;down 50;"; });

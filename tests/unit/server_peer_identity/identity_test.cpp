@@ -1,0 +1,184 @@
+// The situations that tests/peer_sim does not produce: other releases, other clusters and late answers.
+#include "server/peer_identity/identity.h"
+
+#include <fmt/format.h>
+
+#include <catch2/catch.hpp>
+#include <string>
+#include <variant>
+
+#include "protocol/quorum/address_check.h"
+#include "protocol/quorum/locations.h"
+
+namespace paddock::peer_identity {
+namespace {
+
+constexpr ServerId kMember{3};
+constexpr int64_t kConnected = 30;
+constexpr int64_t kCalling = 31;
+
+// Server 2, to which one process of server 3 is connected.
+struct ConnectedServer : LocalServer {
+  explicit ConnectedServer(bool follows_moved_peers = false)
+      : identity({.self = ServerId{2}, .instance = 20, .follows_moved_peers = follows_moved_peers}, *this) {
+    identity.set_own_addresses({{"zk2", 3888}});
+    identity.set_members({{ServerId{1}, {{"zk1", 3888}}}, {kMember, {{"zk3", 3888}}}}, 0);
+    connect(kConnected);
+  }
+
+  bool has_data() const override { return true; }
+  bool leads_without(ServerId /*member*/) const override { return false; }
+  bool is_of_this_cluster(const quorum::Notification& message) const override {
+    return message.extension == "ours";
+  }
+  bool is_of_another_cluster(const quorum::Notification& message) const override {
+    return message.extension == "theirs";
+  }
+  bool resolves_to(const std::string& /*host*/, const std::string& /*address*/) const override {
+    return false;
+  }
+
+  static quorum::Notification vote_of(std::optional<int64_t> instance, const std::string& cluster = "ours") {
+    quorum::Notification message;
+    message.extension = cluster;
+    if (instance) quorum::append_locations(message, {{kMember, *instance, "", 7}});
+    return message;
+  }
+  void connect(int64_t instance, const std::string& cluster = "ours") {
+    quorum::Notification message = vote_of(instance, cluster);
+    identity.note_connected(kMember);
+    CHECK(identity.take_notification(kMember, message, "10.0.0.4", now));
+  }
+  // These return the decisions that follow.
+  std::string call() {
+    identity.take_caller({CallId{++calls}, {kMember, "zk3:3888"}, "10.0.0.3:40000", "10.0.0.3"}, now);
+    return decisions();
+  }
+  std::string call_with(const quorum::Notification& message) {
+    CHECK(call() == "read;");
+    identity.take_first_message(CallId{calls}, quorum::encode_notification(message).substr(sizeof(int32_t)),
+                                now);
+    return decisions();
+  }
+  std::string answer(const Result<int64_t>& found) {
+    identity.take_probe_result(last_probe, found, now);
+    return decisions();
+  }
+  std::string wait_ms(int64_t ms) {
+    identity.tick(now = now.plus_ms(ms));
+    return decisions();
+  }
+  std::string decisions() {
+    std::string text;
+    while (const auto decision = identity.take_decision()) {
+      if (std::holds_alternative<Admit>(*decision)) text += "admit;";
+      if (std::holds_alternative<ReadFirstMessage>(*decision)) text += "read;";
+      if (std::holds_alternative<CancelProbe>(*decision)) text += "cancel;";
+      if (std::holds_alternative<Reconnect>(*decision)) text += "reconnect;";
+      if (const auto* dismiss = std::get_if<Dismiss>(&*decision))
+        text += dismiss->frames.empty() ? "drop;" : "refuse;";
+      if (const auto* probe = std::get_if<StartProbe>(&*decision)) {
+        text += fmt::format("probe{};", probe->pinned.empty() ? "" : " " + probe->pinned);
+        last_probe = probe->probe;
+      }
+    }
+    return text;
+  }
+
+  PeerIdentity identity;
+  Instant now;
+  uint64_t calls = 0;
+  ProbeId last_probe;
+};
+
+}  // namespace
+
+TEST_CASE("A caller without a connected rival of this cluster is admitted at once") {
+  ConnectedServer server;
+  GENERATE(true, false) ? server.identity.note_disconnected(kMember) : server.connect(kConnected, "theirs");
+  CHECK(server.call() == "admit;");
+}
+
+TEST_CASE("The same process, an unidentified one and one of another cluster are admitted without a probe") {
+  ConnectedServer server;
+  CHECK(server.call_with(ConnectedServer::vote_of(kConnected)) == "admit;");
+  CHECK(server.call_with(ConnectedServer::vote_of(std::nullopt)) == "admit;");
+  CHECK(server.call_with(ConnectedServer::vote_of(kCalling, "theirs")) == "admit;");
+  CHECK(server.call() == "read;");
+  server.identity.take_first_message(CallId{server.calls}, "", server.now);
+  CHECK(server.decisions() == "admit;");
+  CHECK(server.call() == "read;");
+  CHECK(server.wait_ms(Rivals::kHoldMs) == "admit;");
+  CHECK_FALSE(server.identity.wake_at());
+}
+
+TEST_CASE("A caller is refused and reported only if its rival answers, even an empty one") {
+  ConnectedServer server;
+  server.connect(kConnected, GENERATE("ours", ""));
+  for (const Result<int64_t>& found : {Result<int64_t>(kCalling), Result<int64_t>(make_fault("refused"))}) {
+    CHECK(server.call_with(ConnectedServer::vote_of(kCalling)) == "probe;");
+    CHECK(server.answer(found) == "admit;");
+  }
+  CHECK(server.identity.duplicate_ids(server.now).empty());
+  CHECK(server.call_with(ConnectedServer::vote_of(kCalling)) == "probe;");
+  CHECK(server.answer(kConnected) == "refuse;");
+  const std::vector<DuplicateId> duplicates = server.identity.duplicate_ids(server.now);
+  REQUIRE(duplicates.size() == 1);
+  CHECK(duplicates.front().configured == "zk3:3888");
+  CHECK(duplicates.front().refused == "10.0.0.3");
+  CHECK(server.identity.duplicate_ids(server.now.plus_ms(Rivals::kReportMs)).empty());
+}
+
+TEST_CASE("A late answer of the rival ends the caller's connection only if a second probe confirms it") {
+  ConnectedServer server;
+  CHECK(server.call_with(ConnectedServer::vote_of(kCalling)) == "probe;");
+  CHECK(server.wait_ms(Rivals::kHoldMs) == "admit;");
+  server.connect(kCalling);
+  CHECK(server.answer(kConnected) == "probe;");
+  SECTION("the name has moved to the caller") {
+    CHECK(server.answer(kCalling).empty());
+  }
+  SECTION("the rival is only slow") {
+    CHECK(server.answer(kConnected) == "reconnect;");
+    server.connect(kConnected);
+    CHECK(server.call_with(ConnectedServer::vote_of(kCalling)) == "probe;");
+    CHECK(server.wait_ms(4 * Rivals::kHoldMs).empty());
+    CHECK(server.answer(kConnected) == "refuse;");
+  }
+}
+
+TEST_CASE("Few callers wait under one id, and none outlasts the member's address") {
+  ConnectedServer server;
+  for (int64_t each = 0; each < 4; ++each)
+    CHECK(server.call_with(ConnectedServer::vote_of(kCalling + each)) == "probe;");
+  CHECK(server.call() == "cancel;drop;read;");
+  server.identity.set_members({{kMember, {{"zk7", 3888}}}}, 0);
+  CHECK(server.decisions() == "cancel;drop;cancel;drop;cancel;drop;drop;");
+  CHECK(server.answer(kConnected).empty());
+}
+
+TEST_CASE("Only with followMovedPeers is a leader's grant used, and the own location is always reported") {
+  const bool follows = GENERATE(true, false);
+  const uint64_t directory = GENERATE(0U, 7U);  // release 0.4.0 sends none
+  ConnectedServer server(follows);
+  quorum::Notification message = ConnectedServer::vote_of(std::nullopt);
+  message.state = quorum::PeerState::leading;
+  quorum::append_locations(message,
+                           {{kMember, kConnected, "", directory}, {ServerId{1}, 10, "10.0.0.9", directory}});
+  CHECK(server.identity.take_notification(kMember, message, "10.0.0.4", server.now));
+  CHECK(server.decisions() == (follows ? "probe 10.0.0.9;" : ""));
+  server.answer(10);
+  CHECK(server.identity.fallback_address(ServerId{1}) == (follows ? "10.0.0.9" : ""));
+  server.identity.add_locations(message, "10.0.0.2");
+  CHECK(quorum::take_locations(message) == std::vector<quorum::Location>{{ServerId{2}, 20, "10.0.0.2", 0}});
+}
+
+TEST_CASE("A numeric address has one spelling, and nothing else passes for one") {
+  CHECK(numeric_address("FD00:0:0::01") == "fd00::1");
+  CHECK(numeric_address("fe80::1%eth0") == "fe80::1%eth0");
+  for (const char* text : {"", "zk1", "10.0.0", "10.0.0.1%eth0", "fe80::1%a\nb"})
+    CHECK_FALSE(numeric_address(text));
+  CHECK_FALSE(address_in("[0::0]:3888"));
+}
+
+}  // namespace paddock::peer_identity
