@@ -107,7 +107,7 @@ set(PADDOCK_PREVIOUS_RELEASE d2a40ff7)
 set(PADDOCK_RELEASE_0_3 db3e30b7)
 
 add_subdirectory(unit)
-foreach(part scenarios model sim recipe_sim compat admin console discovery interop process formats etcd recipes facade python python_testing shell install manual packages fuzz)
+foreach(part scenarios model sim peer_sim recipe_sim compat admin console discovery interop process formats etcd recipes facade python python_testing shell install manual packages fuzz)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt")
     add_subdirectory(${part})
   endif()

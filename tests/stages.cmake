@@ -17,7 +17,7 @@ paddock_stage(quick
 # CI adds the next three stages.
 paddock_stage(long
   # The simulators, their checkers, the runs that detect the mutants, and the model
-  sim_checkers recipe_sim mutant_records model model_switches model_runner
+  sim_checkers recipe_sim peer_sim peer_sim_* mutant_records model model_switches model_runner
   # Consensus on real servers
   ensemble_stopped ensemble_restarted reconfig_members stalled_leader histories_replaced partition default_failover
   waits running_recovery reused_data_restored reused_data_staging reused_data_trial follower_commit stale_names

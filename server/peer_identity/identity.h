@@ -31,7 +31,7 @@
 //   0.5.0
 //
 // (*) Two quorums can result; docs/failure-model.md lists these exceptions. verifier.h, rivals.h, locator.h
-// and directory_table.h state the rules.
+// and directory_table.h state the rules. tests/peer_sim runs them with real engines.
 //
 // Owner: the election mesh. Threads: one. After each input, the host carries out all of take_decision(). It
 // may report further inputs meanwhile. set_members() and set_role() admit nobody, so the host can call them

@@ -8,7 +8,7 @@ import dataclasses
 import re
 from pathlib import Path
 
-FOLDERS = {"sim": "tests/sim/mutants", "recipe_sim": "tests/recipe_sim/mutants"}  # by simulator
+FOLDERS = {"sim": "tests/sim/mutants", "recipe_sim": "tests/recipe_sim/mutants", "peer_sim": "tests/peer_sim/mutants"}  # by simulator
 TABLE = "tests/sim/mutants/kills.txt"
 TABLE_HEAD = "# Each mutant, the rule that it breaks, and the run that shows it. scripts/mutants --update rewrites this file.\n"
 SWITCH = "tests/sim/mutants/mutant_switch.h"
@@ -76,7 +76,7 @@ def read_table(top: Path) -> dict[str, Record]:
     for line in (top / TABLE).read_text().splitlines():
         if not line.strip() or line.startswith("#"):
             continue
-        row = re.fullmatch(r"(\w+) +(\w+|-) +((?:sim|recipe_sim|scenario \S+)(?: .+)?)", line.rstrip())
+        row = re.fullmatch(r"(\w+) +(\w+|-) +((?:sim|recipe_sim|peer_sim|scenario \S+)(?: .+)?)", line.rstrip())
         if not row or row[1] in table:
             raise MutantError(f"{TABLE}: expected one line 'MUTANT RULE RUN' for each mutant, not: {line}")
         table[row[1]] = Record(None if row[2] == "-" else row[2], row[3])
