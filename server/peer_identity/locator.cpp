@@ -70,7 +70,16 @@ bool Locator::note_process(const quorum::Location& process) {
   note_connected(process.server);
   Member& member = members_.at(process.server);
   member.connected_instance = process.instance;
-  if (member.location && member.location->instance != process.instance) member.location.reset();
+  if (member.location && member.location->instance != process.instance) {
+    member.location.reset();
+    // This server may have dialed the earlier process's address. No table could revoke that connection.
+    const bool was_dialed = process.server < context_.options.self;
+    if (was_dialed && !context_.local.resolves_to(member.configured.host, process.address)) {
+      note_disconnected(process.server);
+      context_.decide(Reconnect{process.server});
+      return false;
+    }
+  }
   if (member.location) member.location->directory = process.directory;
   return !revoke_if_replaced(process.server);
 }

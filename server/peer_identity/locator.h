@@ -17,7 +17,7 @@
 // 5. Every address needs a leader's grant. A leader grants one only to the data directory that it has last
 //    synchronized for the member. A replaced machine could otherwise complete a second quorum.
 // 6. It passes a grant on, or applies it again after a failure, only while its leader's table confirms it.
-// 7. Another directory in that table revokes the grant.
+// 7. Another directory in that table revokes the grant. So does another process at the granted address.
 // 8. Without Options::follows_moved_peers it accepts no address, so it grants none and passes none on. A
 //    block-level clone has its original's directory, and would get the grant.
 #pragma once
