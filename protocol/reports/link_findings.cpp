@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "protocol/base/text.h"
@@ -50,17 +51,35 @@ std::string servers_text(std::vector<int64_t> ids) {
                      : fmt::format("servers {} and {}", fmt::join(ids, ", "), last);
 }
 
-// Lines with other voters than the stored ones could form a quorum that lacks a write.
-std::string remedy_without_leader(const ServerReport& report) {
-  std::vector<int64_t> ids;
-  if (report.membership) {
-    for (const auto& entry : report.membership->members) ids.push_back(entry.first.value);
+// " (servers 1, 2 and 3; server 4 as observer)"
+std::string members_with_roles(const zab::Membership& membership) {
+  std::vector<int64_t> voters;
+  std::vector<int64_t> observers;
+  for (const auto& [id, member] : membership.members)
+    (member.observer ? observers : voters).push_back(id.value);
+  if (voters.empty()) return "";
+  return fmt::format(" ({}{}{})", servers_text(voters),
+                     observers.empty() ? "" : "; " + servers_text(observers) + " as observer",
+                     membership.hierarchical ? "; with their groups and weights" : "");
+}
+
+// Lines with other voters than the latest ones could form a quorum that lacks a write. A server may have
+// missed a reconfiguration, but a quorum cannot have missed a committed one.
+std::string remedy_without_leader(const std::vector<ServerReport>& reports) {
+  zab::Membership latest;
+  std::set<ServerId> examined;
+  for (const ServerReport& report : reports) {
+    if (!report.id || !report.membership) continue;
+    examined.insert(ServerId{*report.id});
+    if (latest.members.empty() || report.membership->version > latest.version) latest = *report.membership;
   }
+  const bool is_certain = !latest.members.empty() && latest.is_quorum(examined);
   return fmt::format(
-      "If those servers have moved and no leader is left, list all members{} in each zoo.cfg, set "
+      "{}If those servers have moved and no leader is left, list all members{} in each zoo.cfg, set "
       "reconfigEnabled=false on all servers, and restart them. That loses no write, but do not do it on a "
       "copy of an ensemble. See docs/troubleshooting.md#the-servers-ignore-new-addresses.",
-      ids.empty() ? "" : fmt::format(" ({})", servers_text(ids)));
+      is_certain ? "" : "First run health with all servers in -s, because others may know later members. ",
+      members_with_roles(latest));
 }
 
 // A server without a leader advises starting all that it does not hear (server/replica/wait_advice.cpp).
@@ -123,9 +142,10 @@ void check_pending_addresses(const PortsReport& ports, const ServerFindings& out
   for (const PendingAddress& change : ports.pending_addresses) {
     const std::string cause = change.has_old_failed ? "nothing accepts connections there yet"
                                                     : "that server still answers at " + change.from;
-    const std::string step = change.has_old_failed
-                                 ? "Start it at the new address, and check DNS and the firewall"
-                                 : "Stop it at the old address, and start it at the new one";
+    const std::string step =
+        change.has_old_failed ? "Start it at the new address, and check DNS and the firewall"
+                              : "Stop it at the old address, and start it at the new one. If both mean the "
+                                "same machine, restart the reporting server instead";
     out.add(
         Condition::address_change_pending, Severity::warning,
         fmt::format("the new address of server {} is pending", change.server),
@@ -160,7 +180,7 @@ void check_ignored_members(const ServerReport& report, const std::vector<ServerR
               member_lines_text(ignored.in_files),
           std::ranges::any_of(reports, has_leader_or_leads)
               ? "If those servers have moved, register each new line with `paddock reconfig -add`."
-              : remedy_without_leader(report));
+              : remedy_without_leader(reports));
 }
 
 }  // namespace paddock::reports

@@ -8,6 +8,7 @@ import json
 import re
 import select
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -177,7 +178,7 @@ class Moved(StagingCase):
         client.reconfig(joining, leaving, None)
         client.stop()
 
-    def move_two_and_follow_health(self, ensemble):
+    def move_two_and_follow_health(self, ensemble, members):
         """Server 3 misses a write, and keeps its address."""
         ensemble.kill(3)
         self.write(ensemble[1], "kept")
@@ -188,7 +189,7 @@ class Moved(StagingCase):
         finding = self.wait_ignored([ensemble.start(1, wait=False)[1]])
         self.assertIn(f"take precedence: server.1={lines[1]}, server.2={lines[2]}.", finding["text"])
         key, value = re.search(r"set (\w+)=(\w+) on all servers, and restart them", finding["remedy"]).groups()
-        self.assertIn("list all members (servers 1, 2", finding["remedy"])
+        self.assertIn(f"list all members ({members})", finding["remedy"])
         for stop, setting in ((ensemble.kill, value), (ensemble.stop, value), (ensemble.stop, "true"), (ensemble.kill, "true")):
             stop()
             for member in ensemble:
@@ -198,12 +199,31 @@ class Moved(StagingCase):
                 self.assertIn(f"server.2={lines[2]}", member.words("conf"))
 
     def test_two_of_three_new_addresses_are_named_and_apply_without_a_leader(self):
-        self.move_two_and_follow_health(self.dynamic("ensemble").start())
+        ensemble = self.dynamic("ensemble").start()
+        # The first members are not in the log. Until a checkpoint has them, the files apply.
+        ensemble.stop()
+        self.move_two_and_follow_health(ensemble.start(), "servers 1, 2 and 3")
 
     def test_so_do_they_with_a_reconfiguration_at_the_end_of_the_log(self):
         ensemble = self.dynamic("ensemble").start()
-        self.reconfigure(ensemble, 1, f"server.9=127.0.0.1:{free_port()}:{free_port()}:observer;{free_port()}")
-        self.move_two_and_follow_health(ensemble)
+        ensemble.lines[9] = f"127.0.0.1:{free_port()}:{free_port()}:observer;{free_port()}"
+        self.reconfigure(ensemble, 1, f"server.9={ensemble.lines[9]}")
+        self.move_two_and_follow_health(ensemble, "servers 1, 2 and 3; server 9 as observer")
+
+    def test_a_server_that_has_not_seen_the_commit_of_a_reconfiguration_names_the_new_member(self):
+        ensemble = self.dynamic("ensemble").start()
+        leader, followers = ensemble.wait_leader(), ensemble.followers()
+        client = ensemble.client(leader)
+        self.addCleanup(client.close)
+        self.addCleanup(client.stop)
+        for number in followers:
+            ensemble[number].process.send_signal(signal.SIGSTOP)
+        with self.assertRaises(ConnectionLoss):
+            client.reconfig(f"server.9=127.0.0.1:{free_port()}:{free_port()}:observer;{free_port()}", None, None)
+        ensemble.kill()
+        self.write_lines(ensemble[leader], ensemble.lines | {followers[0]: ensemble.lines[followers[0]].replace("127.0.0.1", "127.0.2.1", 1)})
+        remedy = self.wait_ignored([ensemble.start(leader, wait=False)[leader]])["remedy"]
+        self.assertRegex(remedy, r"^First run health with all servers.*\(servers 1, 2 and 3; server 9 as observer\)")
 
     def test_a_removed_sole_voter_with_its_first_file_is_named_and_joins_with_the_lines_of_the_members(self):
         ensemble = self.dynamic("ensemble", 1).start()

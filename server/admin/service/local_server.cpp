@@ -159,7 +159,11 @@ reports::ServerReport LocalServer::report() const {
   const zab::Engine& engine = parts_.replica.engine();
   report.membership = engine.status().configs().committed();
   report.ports.ignored = still_ignored(parts_.start.ignored_members, engine.status().configs());
-  if (engine.status().phase() != zab::Phase::broadcast) return report;
+  if (engine.status().phase() != zab::Phase::broadcast) {
+    // Health tells the operator which members to list. A restart may have lost the commit of the last change.
+    if (!report.ports.ignored.in_files.empty()) report.membership = engine.status().configs().proposed();
+    return report;
+  }
   if (const auto backed = engine.status().confirmed_at())
     report.quorum_silent_ms = time.monotonic.ms() - backed->ms();
   if (status.leader) {

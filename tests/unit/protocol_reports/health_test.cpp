@@ -443,6 +443,13 @@ TEST_CASE("ignored lines are a finding only if they may cause a fault, and the r
   CHECK_THAT(ensemble.findings().at(0).remedy, Catch::Contains("ignores its server.3 line"));
   for (const size_t id : {1, 2, 3}) ensemble.stop(id, "no leader", true);
   CHECK_THAT(remedy(), Catch::Contains("reconfigEnabled=false"));
+  CHECK_THAT(remedy(), Catch::StartsWith("If those") && Catch::Contains("(servers 1, 2 and 3)"));
+
+  // Server 2 has missed a reconfiguration.
+  ensemble[3].membership = Ensemble(5, "version=200000001\n").membership;
+  CHECK_THAT(remedy(), Catch::StartsWith("If those") && Catch::Contains("(servers 1, 2, 3, 4 and 5)"));
+  ensemble[1].membership.reset();
+  CHECK_THAT(remedy(), Catch::StartsWith("First run health with all servers"));
 }
 
 TEST_CASE("health does not advise starting a server that may run") {
