@@ -125,8 +125,7 @@ void PeerIdentity::note_disconnected(ServerId server) {
 
 std::optional<quorum::Location> PeerIdentity::claim_among(const std::vector<quorum::Location>& locations,
                                                           ServerId from, const std::string& source) const {
-  if (locations.empty() || locations.front().server != from || !context_.members.contains(from))
-    return std::nullopt;
+  if (locations.empty() || locations.front().server != from) return std::nullopt;
   quorum::Location claim = locations.front();
   if (claim.address.empty()) claim.address = source;
   return claim;
@@ -160,6 +159,7 @@ void PeerIdentity::take_request(ServerId from, quorum::Notification message, con
 void PeerIdentity::take_grants(const std::vector<quorum::Location>& locations,
                                const quorum::Notification& message) {
   const quorum::Location& sender = locations.front();
+  if (!context_.members.contains(sender.server)) return;
   // A server of release 0.4.0 also reports addresses that no leader has granted.
   if (sender.directory == 0 && message.state != quorum::PeerState::leading) return;
   for (const quorum::Location& location : locations) {

@@ -9,15 +9,17 @@
 
 namespace paddock::peer_identity {
 
+// A server connects before a reconfiguration adds it, and need not send another notification afterwards.
 void Rivals::set_connected(ServerId server, std::optional<int64_t> instance) {
-  const auto known = context_.members.find(server);
-  if (known != context_.members.end() && !known->second.empty()) members_[server].connected = instance;
+  members_[server].connected = instance;
+  if (!instance && !context_.members.contains(server)) members_.erase(server);
 }
 
 bool Rivals::take_caller(const Caller& caller) {
   constexpr size_t kMaxChallengers = 4;
   const auto found = members_.find(caller.hello.server);
-  if (found == members_.end()) return false;
+  const auto known = context_.members.find(caller.hello.server);
+  if (found == members_.end() || known == context_.members.end() || known->second.empty()) return false;
   Member& member = found->second;
   if (!member.connected) return false;
   // The oldest calls again if it still runs.
@@ -65,6 +67,7 @@ void Rivals::forget(ServerId server) {
   const auto entry = members_.extract(server);
   if (!entry) return;
   for (const Challenger& each : entry.mapped().challengers) abandon(each);
+  set_connected(server, entry.mapped().connected);  // the connection stays
 }
 
 void Rivals::take_probe_result(ProbeId probe, const Result<int64_t>& found) {

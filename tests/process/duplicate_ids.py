@@ -14,7 +14,7 @@ from harness import cases
 from harness.ensemble import Ensemble, Member, write
 from harness.keys import Keys
 from partition import enter_namespaces, host
-from voter_links import PATIENCE_S, Health, network
+from voter_links import PATIENCE_S, Health, network, paddock
 
 SPARE = 4
 
@@ -32,7 +32,8 @@ class ReplacedMachine(cases.ServerCase):
         ensemble.kill(number)
         line = {key: old.settings[key].replace(host(number), address)}
         others = [member for member in ensemble if member is not old]
-        for member in others:
+        reconfigures = old.settings["reconfigEnabled"] == "true"
+        for member in [] if reconfigures else others:
             member.settings |= line
             member.write_config(member.directory / "zoo.cfg")
             member.process.send_signal(signal.SIGHUP)
@@ -40,7 +41,13 @@ class ReplacedMachine(cases.ServerCase):
         moved = old.settings | line | {"clientPortAddress": address, "dataDir": self.directory / "new" / "data"}
         ensemble.members[number] = Member(number, old.program, self.directory / "new", moved, wrapper=wrapper)
         ensemble.start()
+        if reconfigures:
+            changed = paddock(others, "reconfig", "-add", f"{key}={line[key]}")
+            self.assertEqual(changed.returncode, 0, changed.stderr)
+            write(ensemble[number], "/reconfigured")
+            ensemble.wait_equal()
         losses = [member.log_path.read_text().count("event=peer_lost") for member in others]
+        joins = old.log_path.read_text().count("event=following")
 
         old.start()
         for member in others:
@@ -51,6 +58,7 @@ class ReplacedMachine(cases.ServerCase):
         old.wait_logged("refuses this server", PATIENCE_S)
         write(ensemble[number], "/after")
         self.assertFalse(old.mode())
+        self.assertEqual(old.log_path.read_text().count("event=following"), joins)
         self.assertEqual([member.log_path.read_text().count("event=peer_lost") for member in others], losses)
         return ensemble, old
 
@@ -61,6 +69,9 @@ class ReplacedMachine(cases.ServerCase):
 
     def test_the_lowest_id_is_refused(self):
         self.replace_and_boot(1)
+
+    def test_a_replacement_that_joined_before_its_reconfiguration_keeps_its_place(self):
+        self.replace_and_boot(3, {"reconfigEnabled": "true", "skipACL": "yes"})
 
     def test_the_middle_id_is_refused_over_tls(self):
         keys = Keys(self.directory / "keys")

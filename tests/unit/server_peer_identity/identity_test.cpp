@@ -157,6 +157,37 @@ TEST_CASE("Few callers wait under one id, and none outlasts the member's address
   CHECK(server.answer(kConnected).empty());
 }
 
+TEST_CASE("A process that has connected before a reconfiguration named its address is a rival afterwards") {
+  ConnectedServer server;
+  if (GENERATE(true, false)) {
+    server.identity.set_members({}, 1);
+    CHECK(server.call() == "admit;");
+    server.connect(kConnected);
+    CHECK(server.call() == "admit;");
+  }
+  server.identity.set_members({{kMember, {{"zk7", 3888}}}}, 2);
+  CHECK(server.call_with(ConnectedServer::vote_of(kCalling)) == "probe;");
+  CHECK(server.answer(kConnected) == "refuse;");
+  server.identity.set_members({}, 3);
+  CHECK(server.identity.duplicate_ids(server.now).empty());
+}
+
+TEST_CASE("A connection that reaches another process at a granted address is closed unheard") {
+  constexpr ServerId kMoved{1};
+  ConnectedServer server(true);
+  quorum::Notification grant = ConnectedServer::vote_of(std::nullopt);
+  quorum::append_locations(grant, {{kMember, kConnected, "", 7}, {kMoved, 10, "10.0.0.9", 5}});
+  CHECK(server.identity.take_notification(kMember, grant, "10.0.0.4", server.now));
+  CHECK(server.decisions() == "probe 10.0.0.9;");
+  server.answer(10);
+  const int64_t instance = GENERATE(10, 11);
+  quorum::Notification vote = ConnectedServer::vote_of(std::nullopt);
+  quorum::append_locations(vote, {{kMoved, instance, "", 5}});
+  server.identity.note_connected(kMoved);
+  CHECK(server.identity.take_notification(kMoved, vote, "10.0.0.9", server.now) == (instance == 10));
+  CHECK(server.decisions() == (instance == 10 ? "" : "reconnect;"));
+}
+
 TEST_CASE("Only with followMovedPeers is a leader's grant used, and the own location is always reported") {
   const bool follows = GENERATE(true, false);
   const uint64_t directory = GENERATE(0U, 7U);  // release 0.4.0 sends none
