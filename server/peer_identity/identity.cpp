@@ -137,7 +137,8 @@ bool PeerIdentity::take_notification(ServerId from, quorum::Notification& messag
   const std::vector<quorum::Location> locations = quorum::take_locations(message);
   const auto claim = claim_among(locations, from, source);
   if (!claim) return true;
-  rivals_.set_connected(from, rival_instance(claim, message));
+  rivals_.set_connected(from, rival_instance(claim, message), source);
+  if (message.state == quorum::PeerState::looking) rivals_.note_looking(from);
   if (!locator_.note_process(*claim)) return false;
   if (!context_.local.is_of_this_cluster(message)) return true;
   locator_.take_claim(*claim);
@@ -189,7 +190,7 @@ bool PeerIdentity::watches(const quorum::QuorumPacket& packet) {
   const auto type = static_cast<PacketType>(packet.type);
   return packet.type == quorum::kDirectoryIdsPacket || type == PacketType::hand_over ||
          type == PacketType::follower_info || type == PacketType::observer_info ||
-         type == PacketType::ack_epoch;
+         type == PacketType::ack_epoch || type == PacketType::ping;
 }
 
 std::vector<LinkId> PeerIdentity::take_packet(LinkId link, bool is_from_leader,
@@ -198,6 +199,7 @@ std::vector<LinkId> PeerIdentity::take_packet(LinkId link, bool is_from_leader,
   const auto type = static_cast<PacketType>(packet.type);
   const std::string_view data = packet.data.view();
   if (is_from_leader) {
+    if (type == PacketType::ping) rivals_.note_leader_ping();
     if (packet.type == quorum::kDirectoryIdsPacket) directories_.replace(quorum::decode_directory_ids(data));
     if (type != PacketType::hand_over || !role.serves) return {};
     if (const auto transfer = jute::decoded<quorum::HandOver>(data))
@@ -224,6 +226,7 @@ Bytes PeerIdentity::table_packet() const {
 
 void PeerIdentity::set_role(const Role& role) {
   const bool has_switched = std::exchange(role_, role).serves != role.serves;
+  rivals_.set_leader(role.serves ? std::optional(role.leader) : std::nullopt);
   if (has_switched && role.serves && role.leads) directories_.note_established(role.epoch);
   if ((directories_.take_change() && role.serves) || has_switched)
     locator_.set_directories(role.serves ? directories_.ids() : quorum::DirectoryIds{}, role.leader);

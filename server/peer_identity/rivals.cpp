@@ -10,9 +10,23 @@
 namespace paddock::peer_identity {
 
 // A server connects before a reconfiguration adds it, and need not send another notification afterwards.
-void Rivals::set_connected(ServerId server, std::optional<int64_t> instance) {
-  members_[server].connected = instance;
+void Rivals::set_connected(ServerId server, std::optional<int64_t> instance, const std::string& source) {
+  Member& member = members_[server];
+  member.connected = instance;
+  member.source = source;
   if (!instance && !context_.members.contains(server)) members_.erase(server);
+}
+
+void Rivals::set_leader(std::optional<ServerId> leader) {
+  if (std::exchange(leader_, leader) != leader) displaced_.reset();
+}
+
+void Rivals::note_looking(ServerId server) {
+  if (displaced_ && leader_ == server) displaced_->looked_at = context_.now;
+}
+
+void Rivals::note_leader_ping() {
+  if (displaced_) displaced_->seen_at = displaced_->looked_at;
 }
 
 bool Rivals::take_caller(const Caller& caller) {
@@ -64,10 +78,11 @@ void Rivals::identify(CallId call, std::optional<int64_t> instance) {
 }
 
 void Rivals::forget(ServerId server) {
+  if (leader_ == server) displaced_.reset();
   const auto entry = members_.extract(server);
   if (!entry) return;
   for (const Challenger& each : entry.mapped().challengers) abandon(each);
-  set_connected(server, entry.mapped().connected);  // the connection stays
+  set_connected(server, entry.mapped().connected, entry.mapped().source);
 }
 
 void Rivals::take_probe_result(ProbeId probe, const Result<int64_t>& found) {
@@ -83,6 +98,8 @@ bool Rivals::judge(Member& member, Challenger& challenger, const Result<int64_t>
   const ServerId server = challenger.caller.hello.server;
   const bool has_lost = found && *found == challenger.rival;
   if (!has_lost) {
+    const bool displaces = found && *found == challenger.instance && member.connected == challenger.rival;
+    if (displaces && leader_ == server && !displaced_) displaced_ = DisplacedLeader{member.source};
     if (member.refused && member.refused->instance == challenger.instance) member.refused.reset();
     if (challenger.stage == Stage::waiting) context_.admit(challenger.caller);
     return true;
@@ -139,10 +156,14 @@ std::optional<Instant> Rivals::wake_at() const {
 }
 
 std::vector<DuplicateId> Rivals::duplicate_ids(Instant now) const {
+  const auto is_recent = [&](std::optional<Instant> at) { return at && now < at->plus_ms(kReportMs); };
   std::vector<DuplicateId> duplicates;
   for (const auto& [server, member] : members_) {
-    if (member.refused && now < member.refused->at.plus_ms(kReportMs))
+    if (member.refused && is_recent(member.refused->at)) {
       duplicates.push_back({server, context_.configured_address(server), member.refused->source});
+    } else if (leader_ == server && displaced_ && is_recent(displaced_->seen_at)) {
+      duplicates.push_back({server, context_.configured_address(server), displaced_->source});
+    }
   }
   return duplicates;
 }

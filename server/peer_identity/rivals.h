@@ -16,6 +16,8 @@
 //    probe, and only then ends the connection.
 // 3. A process that does not identify itself, or has the data of another cluster, is nobody's rival.
 // 4. A member has a bounded number of challengers, each with at most one probe in flight.
+// 5. A leader that has lost its place to a caller keeps its learners. It is reported if it sends a ping after
+//    that caller has looked for a leader. A leader that has only restarted sends none.
 #pragma once
 
 #include <cstdint>
@@ -38,15 +40,22 @@ class Rivals {
 
   explicit Rivals(Context& context) : context_(context) {}
 
-  // The process on the member's connection. Nothing: it has no connection, or invariant 3 applies.
-  void set_connected(ServerId server, std::optional<int64_t> instance);
+  // The process on the server's connection, and that connection's numeric address. Nothing: it has no
+  // connection, or invariant 3 applies.
+  void set_connected(ServerId server, std::optional<int64_t> instance, const std::string& source = {});
+  // The leader under which this server serves.
+  void set_leader(std::optional<ServerId> leader);
+  // The connected process has sent a vote without a leader.
+  void note_looking(ServerId server);
+  void note_leader_ping();
   // Returns false if the caller has no rival.
   bool take_caller(const Caller& caller);
   // The member that a waiting caller claims to be.
   std::optional<ServerId> claimed_by(CallId call) const;
   // Requires: claimed_by(call).
   void identify(CallId call, std::optional<int64_t> instance);
-  // The member was removed, or has other addresses. The callers that wait are dismissed.
+  // The member was removed, or has other addresses. The callers that wait are dismissed. Its connected
+  // process stays known.
   void forget(ServerId server);
   void take_probe_result(ProbeId probe, const Result<int64_t>& found);
   void tick();
@@ -70,8 +79,14 @@ class Rivals {
   };
   struct Member {
     std::optional<int64_t> connected;
+    std::string source;                 // of that process
     std::list<Challenger> challengers;  // the oldest first
     std::optional<Refused> refused;
+  };
+  struct DisplacedLeader {
+    std::string source;
+    std::optional<Instant> looked_at{};  // the last vote of the process that has its place
+    std::optional<Instant> seen_at{};    // the last such vote that a ping has followed
   };
 
   void abandon(const Challenger& challenger);
@@ -81,6 +96,8 @@ class Rivals {
 
   Context& context_;
   std::map<ServerId, Member> members_;
+  std::optional<ServerId> leader_;
+  std::optional<DisplacedLeader> displaced_;  // only with leader_
 };
 
 }  // namespace paddock::peer_identity

@@ -57,6 +57,7 @@ class Run {
                                          : "default settings");
     if (settings_.network.has_nat) step("NAT");
     recover();
+    if (options_.seed % 20 == 0 && !settings_.verifies_addresses) return replace_running_leader();
     if (settings_.follows_moved_peers && random_.one_in(2)) move_follower_without_dns();
     inject_faults(random_.below(5));
     recover();
@@ -116,6 +117,7 @@ class Run {
       const Instant next = std::min(end, world_.scheduler.now().plus_ms(20));
       while (world_.scheduler.step(next)) {
       }
+      sim::require(has_second_machine_ || !reports_duplicate(), "I5", "a member reports a second machine");
       // From its first vote on, the replacement is the member.
       if (rightful() == kExtraMachine && votes(kExtraMachine)) shut_out();
     }
@@ -328,13 +330,36 @@ class Run {
     }
     recover();
     expect_stability();
-    if (are_caches_frozen_) return;
-    const auto names_both = [this](MachineId each) {
-      return !server(each)->identity().duplicate_ids(world_.scheduler.now()).empty();
-    };
-    const bool is_reported =
-        run_until(kRecoveryMs, [&] { return std::ranges::any_of(members_, names_both); });
-    sim::require(is_reported, "I5", "no member reports that two machines claim id {}", id.value);
+    if (!are_caches_frozen_) expect_report();
+  }
+
+  // The name moves to a new machine, but nobody stops the old one.
+  void replace_running_leader() {
+    step("replacement of a running leader");
+    expect_stability();
+    disputed_ = *std::ranges::max_element(members_, {}, [this](MachineId each) { return leads(each); });
+    const ServerId id = world_.machines.at(kExtraMachine).id = world_.machines.at(disputed_).id;
+    members_.at(disputed_) = kExtraMachine;
+    has_second_machine_ = true;
+    network_.set_record(host_of(id), network_.address_of(kExtraMachine));
+    run_for(settings_.network.dns_ttl_ms);
+    world_.start(kExtraMachine);
+    run_for(2 * peer_identity::Rivals::kReportMs);
+    expect_report();
+    world_.stop(disputed_, false);
+    recover();
+  }
+
+  bool reports_duplicate() const {
+    return std::ranges::any_of(members_, [this](MachineId each) {
+      return server(each) != nullptr &&
+             !server(each)->identity().duplicate_ids(world_.scheduler.now()).empty();
+    });
+  }
+
+  void expect_report() {
+    const bool is_reported = run_until(kRecoveryMs, [this] { return reports_duplicate(); });
+    sim::require(is_reported, "I5", "no member reports that two machines claim one id");
   }
 
   // --- Liveness

@@ -172,6 +172,29 @@ TEST_CASE("A process that has connected before a reconfiguration named its addre
   CHECK(server.identity.duplicate_ids(server.now).empty());
 }
 
+TEST_CASE("A leader is reported if it still pings after another process has taken its address") {
+  ConnectedServer server;
+  const Role role{.serves = true, .leader = kMember, .epoch = 1};
+  server.identity.set_role(role);
+  CHECK(server.call_with(ConnectedServer::vote_of(kCalling)) == "probe;");
+  CHECK(server.answer(kCalling) == "admit;");
+  quorum::Notification vote = ConnectedServer::vote_of(kCalling);
+  vote.state = quorum::PeerState::looking;
+  server.identity.note_connected(kMember);
+  CHECK(server.identity.take_notification(kMember, vote, "10.0.0.3", server.now));
+  CHECK(server.identity.duplicate_ids(server.now).empty());
+
+  const quorum::QuorumPacket ping{static_cast<int32_t>(quorum::PacketType::ping), 0, {}};
+  CHECK(PeerIdentity::watches(ping));
+  server.identity.take_packet(LinkId{1}, true, ping, role);
+  const std::vector<DuplicateId> duplicates = server.identity.duplicate_ids(server.now);
+  REQUIRE(duplicates.size() == 1);
+  CHECK(duplicates.front().refused == "10.0.0.4");
+  CHECK(server.identity.duplicate_ids(server.now.plus_ms(Rivals::kReportMs)).empty());
+  server.identity.set_role({});
+  CHECK(server.identity.duplicate_ids(server.now).empty());
+}
+
 TEST_CASE("A connection that reaches another process at a granted address is closed unheard") {
   constexpr ServerId kMoved{1};
   ConnectedServer server(true);
