@@ -44,13 +44,13 @@ bool is_answer(const error_code& error) {
   return error && error != asio::error::timed_out;
 }
 
+}  // namespace
+
 std::string source_of(Stream& stream) {
   error_code gone;
   const tcp::endpoint remote = stream.socket().remote_endpoint(gone);
   return gone ? "" : unmapped(remote.address()).to_string();
 }
-
-}  // namespace
 
 ElectionPeer::ElectionPeer(asio::io_context& io, ServerId id, ElectionPeerOwner& owner)
     : io_(io), id_(id), owner_(&owner), first_rest_ms_(owner.options().first_rest_ms), rest_timer_(io) {}
@@ -176,7 +176,7 @@ void ElectionPeer::log_in(Stream stream) {
 void ElectionPeer::introduced(Stream stream, std::string_view received) {
   if (id_ < owner_->options().self) return adopt(std::move(stream), received);
   // The larger id calls back, now that it knows of us.
-  if (owner_->options().verifies_addresses || owner_->reports_location()) {
+  if (owner_->options().verifies_addresses || owner_->identifies_process()) {
     request_call(std::move(stream), received);
   } else {
     Farewell::to(std::move(stream));
@@ -192,7 +192,7 @@ void ElectionPeer::request_call(Stream stream, std::string_view received) {
   };
   request_ = std::make_shared<ElectionConnection>(
       std::move(stream), ElectionConnection::Listener{on_message, [](const std::string&) {}});
-  if (owner_->reports_location()) request_->send(owner_->with_locations(waiting_));
+  if (owner_->identifies_process()) request_->send(owner_->with_locations(waiting_));
   request_->start(received);
 }
 
