@@ -21,8 +21,11 @@ void Rivals::set_leader(std::optional<ServerId> leader) {
   if (std::exchange(leader_, leader) != leader) displaced_.reset();
 }
 
+// This server can follow a restarted leader before that leader's call arrives. The call then brings a vote
+// from before the election, so only a process that keeps looking is not the leader.
 void Rivals::note_looking(ServerId server) {
-  if (displaced_ && leader_ == server) displaced_->looked_at = context_.now;
+  if (displaced_ && leader_ == server && context_.now >= displaced_->since.plus_ms(kOldVoteMs))
+    displaced_->looked_at = context_.now;
 }
 
 void Rivals::note_leader_ping() {
@@ -99,7 +102,8 @@ bool Rivals::judge(Member& member, Challenger& challenger, const Result<int64_t>
   const bool has_lost = found && *found == challenger.rival;
   if (!has_lost) {
     const bool displaces = found && *found == challenger.instance && member.connected == challenger.rival;
-    if (displaces && leader_ == server && !displaced_) displaced_ = DisplacedLeader{member.source};
+    if (displaces && leader_ == server && !displaced_)
+      displaced_ = DisplacedLeader{member.source, context_.now};
     if (member.refused && member.refused->instance == challenger.instance) member.refused.reset();
     if (challenger.stage == Stage::waiting) context_.admit(challenger.caller);
     return true;

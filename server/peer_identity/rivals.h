@@ -16,8 +16,8 @@
 //    probe, and only then ends the connection.
 // 3. A process that does not identify itself, or has the data of another cluster, is nobody's rival.
 // 4. A member has a bounded number of challengers, each with at most one probe in flight.
-// 5. A leader that has lost its place to a caller keeps its learners. It is reported if it sends a ping after
-//    that caller has looked for a leader. A leader that has only restarted sends none.
+// 5. A leader that has lost its place to a caller keeps its learners. It is reported if that caller still
+//    looks for a leader after kOldVoteMs, and a ping follows. A leader that has only restarted sends none.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +35,7 @@ namespace paddock::peer_identity {
 class Rivals {
  public:
   static constexpr int64_t kHoldMs = 500;
+  static constexpr int64_t kOldVoteMs = 1000;
   // A refused server calls again within 5 s.
   static constexpr int64_t kReportMs = 10'000;
 
@@ -85,6 +86,7 @@ class Rivals {
   };
   struct DisplacedLeader {
     std::string source;
+    Instant since;
     std::optional<Instant> looked_at{};  // the last vote of the process that has its place
     std::optional<Instant> seen_at{};    // the last such vote that a ping has followed
   };

@@ -178,14 +178,20 @@ TEST_CASE("A leader is reported if it still pings after another process has take
   server.identity.set_role(role);
   CHECK(server.call_with(ConnectedServer::vote_of(kCalling)) == "probe;");
   CHECK(server.answer(kCalling) == "admit;");
-  quorum::Notification vote = ConnectedServer::vote_of(kCalling);
-  vote.state = quorum::PeerState::looking;
-  server.identity.note_connected(kMember);
-  CHECK(server.identity.take_notification(kMember, vote, "10.0.0.3", server.now));
-  CHECK(server.identity.duplicate_ids(server.now).empty());
-
+  const auto look = [&] {
+    quorum::Notification vote = ConnectedServer::vote_of(kCalling);
+    vote.state = quorum::PeerState::looking;
+    CHECK(server.identity.take_notification(kMember, vote, "10.0.0.3", server.now));
+  };
   const quorum::QuorumPacket ping{static_cast<int32_t>(quorum::PacketType::ping), 0, {}};
   CHECK(PeerIdentity::watches(ping));
+  server.identity.note_connected(kMember);
+  look();  // could be the leader's own vote from before its election
+  server.identity.take_packet(LinkId{1}, true, ping, role);
+  server.wait_ms(Rivals::kOldVoteMs);
+  look();
+  CHECK(server.identity.duplicate_ids(server.now).empty());
+
   server.identity.take_packet(LinkId{1}, true, ping, role);
   const std::vector<DuplicateId> duplicates = server.identity.duplicate_ids(server.now);
   REQUIRE(duplicates.size() == 1);
