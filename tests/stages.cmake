@@ -33,8 +33,7 @@ paddock_stage(long
   etcd_members etcd_replaced_members etcd_memory etcd_differential_grpc etcd_linearizable_killed
   agent_locks agent_stale_reads agent_dead_hosts agent_dead_servers agent_healthy_hosts
   # The libraries, the shell and the manual's procedures
-  restored_locks followed_failover guarded_token facade_elections facade_random install
-  facade_restarts facade_older_binary
+  restored_locks followed_failover guarded_token facade_elections facade_random facade_restarts install
   python_frameworks python_sessions python_interoperation python_api_apache python_exits python_restarts
   shell_exports shell_tree_faults shell_tree_outcomes shell_random_mirrors shell_options manual_revocation manual_jobs)
 
@@ -49,7 +48,7 @@ paddock_stage(memory asan_* fuzz_new_inputs client_under_asan)
 paddock_stage(tsan tsan_* *_under_tsan*)
 paddock_stage(mutants mutants_killed)
 paddock_stage(upgrade *_upgrade upgraded etcd_member_directory_power_cuts etcd_mixed_earlier etcd_mixed_restore
-  agent_previous_release facade_other_libraries manual_jobs_all)
+  agent_previous_release facade_older_binary facade_other_libraries manual_jobs_all)
 paddock_stage(package packages_* python_wheel python_source_installs embedded)
 paddock_stage(sources new_files_tidy dev_preset)
 paddock_stage(platforms fresh_debian_* restricted_machine)
