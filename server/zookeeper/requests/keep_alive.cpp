@@ -19,13 +19,15 @@ constexpr int64_t kBacklogReportGapMs = 200;
 // it. The client's pings cannot pass that request.
 bool has_unread_request(const ClientConnection& connection, Instant now) {
   const bool is_idle = connection.waiting.empty() && connection.braked == 0 && connection.output_bytes() == 0;
-  return is_idle && connection.stage == Stage::established && connection.heard_at > connection.sent_at &&
+  return is_idle && connection.has_unread_input && connection.stage == Stage::established &&
+         connection.heard_at > connection.sent_at &&
          now < connection.heard_at.plus_ms(connection.timeout_ms / 2);
 }
 
 }  // namespace
 
 bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view frame, Now now) {
+  connection.has_unread_input = false;
   const auto head = RequestHead::of(frame);
   if (!head || head->type != OpCode::ping) return false;
   if (connection.pings_read_ahead > 0) {
@@ -51,6 +53,7 @@ bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view fr
 void KeepAlive::backlog(ClientConnection& connection, bool heard, bool remains, Now now) {
   if (heard && connection.stage == Stage::established) {
     connection.heard_at = now.monotonic;
+    connection.has_unread_input = true;
     connection.is_stale = false;
     if (parts_.sessions.is_serving()) parts_.requests.heard(connection, now);
     watch(connection);
