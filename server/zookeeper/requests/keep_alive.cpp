@@ -27,7 +27,6 @@ bool has_unread_request(const ClientConnection& connection, Instant now) {
 }  // namespace
 
 bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view frame, Now now) {
-  connection.has_unread_input = false;
   const auto head = RequestHead::of(frame);
   if (!head || head->type != OpCode::ping) return false;
   if (connection.pings_read_ahead > 0) {

@@ -38,6 +38,7 @@ class KeepAlive {
 
   // Call it for each frame of an established connection. True: it is a ping that must not be passed on.
   bool intercept(ClientConnection& connection, std::string_view frame, Now now) {
+    connection.has_unread_input = false;
     if (!connection.has_backlog) connection.heard_at = now.monotonic;
     if (!is_busy(connection)) connection.busy_since = now.monotonic;
     return frame.size() == RequestHead::kBytes && intercept_ping(connection, frame, now);
