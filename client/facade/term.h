@@ -33,7 +33,7 @@ class Term {
                                 std::chrono::duration<double> min_hold);
 
  private:
-  // What is known of the lock at the end of the work. If it is unconfirmed, the release decides.
+  // The lock's known state at the end of the work. If it is unconfirmed, the release decides.
   enum class Ending { lost, unconfirmed, confirmed };
 
   bool is_connected() const;

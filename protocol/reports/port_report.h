@@ -110,7 +110,7 @@ struct MemberLine {
   std::string value{};  // of server.N
 };
 
-// What a start with reconfigEnabled has ignored (server/zab/membership/stored_configs.h).
+// The member lines that a start with reconfigEnabled has ignored (server/zab/membership/stored_configs.h).
 struct IgnoredMembers {
   std::vector<MemberLine> in_files{};  // the data has a later configuration without these lines
   std::vector<MemberLine> in_data{};   // a whole configuration; only if the reporting server is not in it

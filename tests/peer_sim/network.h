@@ -66,7 +66,7 @@ class Network {
   // Closes its sockets and ports. `is_silent`: its peers are not told.
   void end_process(MachineId machine, bool is_silent);
   void set_cut(MachineId one, MachineId other, bool is_cut);
-  // What it sends on learner links waits meanwhile.
+  // Its packets on learner links wait meanwhile.
   void set_stalled(MachineId machine, bool is_stalled) { hosts_.at(machine).is_stalled = is_stalled; }
 
   // --- DNS
@@ -86,7 +86,7 @@ class Network {
   void dial(MachineId from, const std::string& host, Port port, Fallback fallback,
             std::function<bool()> is_wanted, std::function<void(const Dialled&)> done);
   void send(Socket& socket, std::string message);
-  // What was sent before still arrives.
+  // Earlier messages still arrive.
   void close(Socket& socket);
   std::string source_of(const Socket& socket) const;
 

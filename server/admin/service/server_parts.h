@@ -47,7 +47,7 @@ class PeerStatus {
   virtual Traffic traffic() const = 0;
 };
 
-// What the start has cost and found.
+// The cost and the findings of the start.
 struct StartRecord {
   int64_t load_ms = 0;      // to load the stored state
   int64_t txns_loaded = 0;  // from the log, after the checkpoint
