@@ -27,7 +27,7 @@ from manual.transcripts import first_missing_line, scripts, steps
 SECURE, OPERATING, BACKUP, UNDO, SECURITY, UPGRADING, MIGRATING, LEAVING = (
     TOP / "docs" / f"{name}.md" for name in ("secure-ensemble", "operating", "backup", "undo", "security", "upgrading", "migrating", "leaving"))
 RECOVERY, MONITORING = TOP / "docs/recovery.md", TOP / "docs/monitoring.md"
-CRON = "Run a cron job on one of several hosts"
+LOCKS, CRON = TOP / "docs/shell-locks.md", "Run a cron job on one of several hosts"
 PLAIN_SERVERS = "zk1:2181,zk2:2181,zk3:2181"
 # For the writer where zk2 is destroyed, because kazoo can spend its whole session timeout on a silent host.
 SURVIVORS = "zk1:2281,zk3:2281"
@@ -109,7 +109,7 @@ class SecureEnsemble(JobCase):
         first, second = self.hosts["app1"], self.hosts["app2"]
         for host in (first, second):
             host.run("cd /usr/local/bin; cat >report; chmod +x report", typed="#!/bin/sh\necho $$ $HOLDER\n")
-        distribute, crontab, holders = blocks(SECURE, CRON)
+        distribute, crontab, holders = blocks(LOCKS, CRON)
         self.replay(distribute)
         *_, user, command = crontab.split(maxsplit=6)
         as_cron = f"exec env HOLDER=$$ PATH=/usr/bin:/bin sh -c {shlex.quote('exec ' + command)}"
@@ -119,7 +119,7 @@ class SecureEnsemble(JobCase):
             early.run(f"while [ -e /proc/{report_pid} ]; do sleep 0.1; done")
             refusal = late.run(as_cron, user=user, code=124).strip()
             self.assertTrue(refusal)
-            self.assertIn(f"`{refusal}`", SECURE.read_text())
+            self.assertIn(f"`{refusal}`", LOCKS.read_text())
             self.replay(holders.replace("app1", early.name))
             early.run(f"kill {holder_pid}")  # instead of waiting for five minutes
             self.assertEqual(holder.wait(TIMEOUT_S), 0)
