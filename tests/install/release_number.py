@@ -24,7 +24,12 @@ class ReleaseNumber(unittest.TestCase):
     def test_the_manual_names_it_and_has_its_upgrade_steps(self):
         self.assertIn(f"release {RELEASE}", (TOP / "README.md").read_text())
         self.assertIn(f"-t paddock:{RELEASE}", (TOP / "docs/kubernetes.md").read_text())
-        self.assertRegex((TOP / "docs/upgrading.md").read_text(), rf"\n## From \S+ to {re.escape(RELEASE)}\n")
+        # A release with only fixes shares the page of its series.
+        series = RELEASE.rpartition(".")[0]
+        page = f"upgrading-{series}.md"
+        self.assertRegex((TOP / "docs" / page).read_text(), rf"^# Upgrade from \S+ to {re.escape(series)}\.0\n")
+        self.assertIn(f"({page})", (TOP / "docs/upgrading.md").read_text())
+        self.assertRegex((TOP / "docs/release-notes.md").read_text(), rf"\n## {re.escape(RELEASE)}\n\nReleased on \d{{4}}-\d\d-\d\d\.")
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ DOCS = TOP / "docs"
 INDEX = DOCS / "README.md"
 USER_PAGES = sorted(set(DOCS.glob("*.md")) - {INDEX})
 PAGES = [TOP / "README.md", *DOCS.glob("*.md"), *DOCS.glob("internals/*.md")]
-LINK = re.compile(r"docs/([\w-]+\.md)(?:#([\w-]+))?")
+LINK = re.compile(r"docs/([\w.-]+\.md)(?:#([\w-]+))?")
 
 # The pages that messages, alerts and shipped files name, with the sections that their readers need.
 # Released programs keep printing their links, so do not remove a page from this table.

@@ -311,7 +311,7 @@ class Upgrade(JobCase):
         self.create()
         self.start_writer()
         for name in FIRST:
-            self.hosts[name].run(*blocks(UPGRADING, "To 0.4.0"))
+            self.hosts[name].run(*blocks(TOP / "docs/upgrading-0.5.md", "Roll back to 0.4.0"))
         self.do(self.roll_back, self.upgrade)
 
     def set_up(self):

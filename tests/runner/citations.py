@@ -23,7 +23,7 @@ SOURCE = (".h", ".cpp", ".md", ".py", ".scenario", ".patch", ".cmake")
 PROSE_ROOTS = ("client", "server", "protocol", "znode")  # "client/server" is no path
 
 PATH = re.compile(r"(`?)(?<![\w/.$~{}<>@%+=\\-])(?:\./)?((?:[\w.-]+/)+[\w.*{},-]*)(?:#([\w-]+))?")
-NAME = re.compile(r"(?<![\w/.<>$*{}-])[\w-]+\.(?:h|cpp|md|py|scenario|patch)\b(?![\w/.(])")
+NAME = re.compile(r"(?<![\w/.<>$*{}-])[\w-]+(?:\.\d+)*\.(?:h|cpp|md|py|scenario|patch)\b(?![\w/.(])")
 # "docs/protocol/quorum.md 7.2", "docs/protocol/client.md sections 4, 5 and 12.1"
 SECTIONS = re.compile(r"\b(docs/[\w/]+\.md)\s+(?:sections?\s+)?(\d+(?:\.\d+)*(?:(?:,|\s+and|\s+to)\s+\d+(?:\.\d+)*)*)\b")
 NAMED_RULES = re.compile(r'\b[Rr]ules?((?:(?:,|\s+and)?\s+"[A-Za-z][A-Za-z\s-]+")+)')

@@ -42,6 +42,9 @@ class Citations(unittest.TestCase):
         self.finds("server/main.cpp", '// See docs/gone.md.\nopen("docs/made.md");\n', "docs/gone.md")
         self.finds("scripts/tool", "exec scripts/build; cat docs/gone.md", "docs/gone.md")
 
+    def test_names_with_a_release_number(self):
+        self.finds("docs/a.md", "`gone-0.6.md`", "gone-0.6.md")
+
     def test_paths_of_others(self):
         self.finds("docs/a.md", "/var/lib/server/x.cfg, ~/docs/x.md, $HOME/scripts/x, <dir>/server/x.log, build/bin/paddockd, ./backup.sh")
         self.finds("docs/a.md", "https://example.org/docs/x.md, boost/asio.hpp, org/apache/server/Leader.java, a client/server protocol")
