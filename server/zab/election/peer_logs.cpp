@@ -81,6 +81,7 @@ void PeerLogs::take_vote(ServerId from, const ReceivedVote& vote) {
   const Ballot& ballot = vote.ballot;
   const bool may_grow =
       ballot.state == quorum::PeerState::leading || ballot.state == quorum::PeerState::following;
+  if (may_grow) has_heard_result_ = true;
   Peer& peer = peers_[from];
   const bool had_recent_report = has_recent_report(from);
   const bool may_be_old = (std::exchange(peer.may_repeat, false) || may_grow) && !had_recent_report;
@@ -285,6 +286,8 @@ ElectionRole PeerLogs::election_role() const {
     if (own_.has_promises) return abstainer;
   }
   const bool is_empty = own_.log.state == State::empty;
+  // Rule 9. Until an election has a result, a vote is harmless, and is the report that the others await.
+  if (has_heard_result_ && !own_.has_promises && awaits_confirmation()) return abstainer;
   if (is_empty && nobody_has_written()) return candidate;
   const std::set<ServerId> holders = voters_with_data();
   if (holders.empty()) return is_empty && own_.may_bootstrap && !own_.asks_first ? candidate : abstainer;

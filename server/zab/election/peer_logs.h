@@ -23,6 +23,9 @@
 //    history"). The host stores it, and returns it in store::Recovered.
 // 8. A repeated notification can predate all of its sender's data. An empty server therefore completes an
 //    election under rule 1 only when each Paddock voter has sent a report that counts under rule 4.
+// 9. Nor does it take the result from others, which may have counted its vote without that check. Once a
+//    voter has reported that it leads or follows, this server abstains until it has those reports. One that
+//    has promised an epoch has had them before.
 #pragma once
 
 #include <functional>
@@ -116,6 +119,7 @@ class PeerLogs {
   uint32_t highest_accepted_epoch_ = 0;  // in the reports that a copy waits for
   bool has_tried_voters_ = false;
   bool has_seen_data_ = false;
+  bool has_heard_result_ = false;  // rule 9; never reset, or the same candidate would be elected again
 };
 
 }  // namespace paddock::zab
