@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""The manual has every setting and every log event of the server, and none that the server does not have.
+"""The manual has every setting, log event and four-letter word of the server, and none that the server does not have.
 
 docs/configuration.md is held against server/config and the keys that SIGHUP takes over, docs/log-events.md against the names and fields of
-the events that the server logs.
+the events that the server logs, and docs/four-letter-words.md against the words that it knows.
 """
 import re
 import sys
@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 TOP = Path(__file__).resolve().parents[2]
-KEYS, EVENTS = "docs/configuration.md", "docs/log-events.md"
+KEYS, EVENTS, WORDS = "docs/configuration.md", "docs/log-events.md", "docs/four-letter-words.md"
 # Their names are an operator's choice, or are read by zab::MembershipLines.
 FREE = {"server.N", "group.N", "weight.N", "version", "authProvider.N"}
 STRING = r'"(?:[^"\\\n]|\\.)*"'
@@ -46,7 +46,7 @@ def names_in(text):
 
 def table(path, name):
     """What stands in the braces of the array `name`."""
-    found = re.search(rf"\b{name} = std::to_array.*?\(\{{(.*?)\}}\);", code_of(TOP / path), re.DOTALL)
+    found = re.search(rf"\b{name} = std::to_array.*?\(\s*\{{(.*?)\}}\);", code_of(TOP / path), re.DOTALL)
     assert found, f"{path} has no array {name} as this test expects it"
     return found[1]
 
@@ -137,8 +137,19 @@ def wrong_events():
             yield f"{page.relative_to(TOP)}: the server logs no `event={name}`: correct or remove it"
 
 
+# --- Four-letter words
+
+def wrong_words():
+    known = names_in(table("server/admin/four_letter_words.cpp", "kWords"))
+    listed = set(re.findall(r"(?m)^\| `(\w+)` \|", (TOP / WORDS).read_text()))
+    for word in sorted(known - listed):
+        yield f"{WORDS}: `{word}` is missing: add a row with its response"
+    for word in sorted(listed - known):
+        yield f"{WORDS}: `{word}` is no word that the server knows: remove its row"
+
+
 def main():
-    wrong = [*wrong_keys(), *wrong_events()]
+    wrong = [*wrong_keys(), *wrong_events(), *wrong_words()]
     print("\n".join(wrong))
     return 1 if wrong else 0
 
