@@ -5,7 +5,7 @@
 # Do not change the name after the installation: the servers would get empty volumes.
 fullnameOverride: ""
 
-# The number of servers, from 1 to 9. Lowering it stops writes for about 35 s, and can end client sessions.
+# The number of servers, from 1 to 9. Lowering it stops writes for about 40 s, and can end client sessions.
 replicas: 3
 
 image:
