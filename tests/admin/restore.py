@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Backup and restore as docs/backup.md says, on one server and on ensembles, and what becomes of bad files and dying servers.
+"""Backup and restore as docs/backup.md and docs/restore.md say, on one server and on ensembles, and what becomes of bad files and dying servers.
 
   restore.py SERVER [--directory DIR] [test names]
 """
@@ -29,7 +29,8 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException, NoAuthError
 from kazoo.security import make_digest_acl
 
-GUIDE = Path(__file__).resolve().parents[2] / "docs/backup.md"
+DOCS = Path(__file__).resolve().parents[2] / "docs"
+SECTIONS = {"Backup": ("backup.md", "With curl"), "Restore": ("restore.md", "Restore with curl")}
 SUPER = {"Authorization": "digest super:test"}
 RESTORE = "/commands/restore"
 LARGE = 100000  # nodes: a restore of them takes a moment
@@ -37,7 +38,8 @@ LARGE = 100000  # nodes: a restore of them takes a moment
 
 def guide(section):
     """The commands of a section, in their order."""
-    text = GUIDE.read_text().split(f"\n### {section}\n")[1].split("\n#")[0]
+    page, heading = SECTIONS[section]
+    text = (DOCS / page).read_text().split(f"\n### {heading}\n")[1].split("\n#")[0]
     return [line.strip() for line in text.splitlines() if re.match(r" *curl ", line)]
 
 

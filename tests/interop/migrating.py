@@ -16,20 +16,20 @@ import mixed
 from harness import cases
 from harness.tree import read_tree
 from harness.wire import four_letter
-from machines import REPOSITORY, SETTINGS, Network
+from machines import SETTINGS, Network
+from manual.catalog import Job
 from manual.transcripts import scripts
 from partition import enter_namespaces
 from witnesses import Witnesses
 
-PAGE = REPOSITORY / "docs" / "migrating.md"
-WAY_BACK = REPOSITORY / "docs" / "leaving.md"
+PAGE = Job.MIGRATE.page
 PATIENCE_S = 120
 PASSWORD, HASH = "test", "D/InIHSb7yEEbrWz8b9l71RjZJU="
 VOTERS = "".join(f"server.{n}=zk{n}:2888:3888\n" for n in (1, 2, 3))
 
 
 def with_super_user():
-    return SETTINGS + scripts(PAGE, "Under new names")[0].replace("HASH", HASH) + "\n"
+    return SETTINGS + Job.MIGRATE_TO_NEW_NAMES.scripts()[0].replace("HASH", HASH) + "\n"
 
 
 class Guide(cases.ServerCase):
@@ -115,15 +115,15 @@ class InPlace(Guide):
         machines = self.start_apache("zk1", "zk2", "zk3")
         witnesses = self.witnesses(machines)
         self.prepare(*machines)
-        replace, look = scripts(PAGE, "In place")
+        replace, look = Job.MIGRATE.scripts()
         for machine in self.leader_last(machines):
-            self.assertRegex(machine.run(replace), r"(?m)^ready: .*Mode: \w+$")
+            self.assertIn("is serving clients", machine.run(replace))
             self.wait_healthy(machine, look)
             self.watch_step(machine, witnesses)
         for machine in machines:
             self.assertTrue((machine.root / "var/lib/zookeeper/version-2.imported").is_dir())
 
-        [export_and_start] = scripts(WAY_BACK, "One server")
+        [export_and_start] = Job.RETURN_TO_APACHE.scripts()
         for machine in self.leader_last(machines):
             machine.run(export_and_start)
             self.watch_step(machine, witnesses)
@@ -145,7 +145,7 @@ class InPlace(Guide):
         witnesses = self.witnesses(machines)
         self.prepare(*machines)
         first = next(self.leader_last(machines))
-        replace, _ = scripts(PAGE, "In place")
+        replace, _ = Job.MIGRATE.scripts()
         *replace, _ = replace.splitlines()
         first.write("etc/zookeeper/conf/zoo.cfg", SETTINGS + VOTERS + "electionAlg=1\n")
         first.run("\n".join(replace))
@@ -164,7 +164,7 @@ class OnNewMachines(Guide):
         addresses = [machine.address for machine in machines]
         witnesses = self.witnesses(machines)
         self.prepare(*machines)
-        fetch, stop, start = scripts(PAGE, "On new machines")
+        fetch, stop, start = Job.MIGRATE_TO_NEW_MACHINES.scripts()
         install, *_ = scripts(PAGE, "Before you begin")[0].splitlines()
         for number, old in enumerate(self.leader_last(machines), 1):
             [new] = self.add_machines(f"new{number}")
@@ -191,7 +191,7 @@ class OnNewMachines(Guide):
         new = self.add_machines("zk4", "zk5", "zk6")
         witnesses = self.witnesses([*old, *new])
         self.prepare(*old)
-        _, _, join, _, leave = scripts(PAGE, "Under new names")
+        _, _, join, _, leave = Job.MIGRATE_TO_NEW_NAMES.scripts()
         install, *_ = scripts(PAGE, "Before you begin")[0].splitlines()
         for number, machine in enumerate(new, 4):
             machine.run(install)
@@ -209,8 +209,9 @@ class OneServer(Guide):
         [machine] = self.start_apache("zk1", voters="")
         witnesses = self.witnesses([machine])
         self.prepare(machine)
-        replace, _ = scripts(PAGE, "In place")
-        self.assertRegex(machine.run(replace), r"(?m)^ready: .*Mode: standalone$")
+        replace, _ = Job.MIGRATE.scripts()
+        self.assertIn("is serving clients", machine.run(replace))
+        self.assertRegex(machine.run("paddockd --probe ready /etc/paddock/zoo.cfg"), r"(?m)^ready: .*Mode: standalone$")
         witnesses.wait_progress()
         witnesses.signal()
         self.end(witnesses, [machine])

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Checks on three machines what docs/operating.md says between its commands, which tests/manual/jobs.py replays. Also runs the
-commands of docs/monitoring.md and docs/recovery.md, the first ensemble of docs/security.md, and the recovery of docs/backup.md.
+"""Checks on three machines what docs/bootstrap.md, docs/operating.md and docs/members.md say between their commands, which tests/manual/jobs.py replays.
+Also runs the commands of docs/monitoring.md, docs/admin-port.md and docs/recovery.md, the first ensemble of docs/tls.md, and the recovery of docs/restore.md.
 
   operating.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
 
@@ -16,25 +16,23 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[1]), str(Path(__file__).res
 from harness import cases
 from harness.tree import read_tree
 from machines import REPOSITORY, SETTINGS, Network
+from manual.catalog import Job
 from manual.pages import blocks
-from manual.transcripts import scripts
 from partition import enter_namespaces
 from witnesses import Witnesses
 
-PAGE = REPOSITORY / "docs" / "operating.md"
+ADMIN_PORT = REPOSITORY / "docs" / "admin-port.md"
 MONITORING = REPOSITORY / "docs" / "monitoring.md"
 METRICS = REPOSITORY / "docs" / "metrics.md"
-RECOVERY = REPOSITORY / "docs" / "recovery.md"
-SECURITY = REPOSITORY / "docs" / "security.md"
 BACKUP = REPOSITORY / "docs" / "backup.md"
 VOTERS = [f"server.{n}=zk{n}:2888:3888\n" for n in (1, 2, 3)]
 ALL = "zk1:2181,zk2:2181,zk3:2181"
 PATIENCE_S = 120
 
 
-def recovery_commands(heading):
+def recovery_commands(job):
     """The page uses the package's dataDir, and these machines use ZooKeeper's."""
-    [commands] = [script for script in scripts(RECOVERY, heading) if "paddock histories" in script]
+    [commands] = [script for script in job.scripts() if "paddock histories" in script]
     return commands.removeprefix("ssh -t root@zk1 ").replace("/var/lib/paddock", "/var/lib/zookeeper")
 
 
@@ -76,9 +74,9 @@ class Operating(cases.ServerCase):
         return [read_tree((machine.address, 2181), ignore=("/zookeeper/config",)) for machine in self.machines]
 
     def test_a_first_ensemble_with_tls_is_backed_up_and_recovers_from_the_loss_of_all_disks(self):
-        issue, install, settings, health = blocks(SECURITY, "A first ensemble with TLS")
-        configuration, _ = blocks(PAGE, "Bootstrap")
-        [restore] = blocks(BACKUP, "Recover from the loss of all disks")
+        issue, install, settings, health = Job.CREATE_WITH_OWN_CA.blocks()
+        configuration, _ = Job.BOOTSTRAP.blocks()
+        [restore] = Job.RESTORE_OFFLINE.blocks()
         _, timer = blocks(BACKUP, "Over TLS")
         first = self.machines[0]
         here = f"cd {self.directory.resolve()}\n"
@@ -131,7 +129,7 @@ class Operating(cases.ServerCase):
         served = threading.Thread(target=self.network.serve_ssh, args=[is_over])
         served.start()
         try:
-            [restart] = scripts(PAGE, "Rolling restart")
+            [restart] = Job.ROLLING_RESTART.scripts()
             restart = f"export PADDOCK_SERVER={ALL}\n" + restart.replace("2281", "2181").replace("root@", "")
             self.assertTrue(restart.endswith(" balance"))
             told = self.machines[0].run(restart + " --yes || [ $? = 1 ]")  # clients go where they like
@@ -165,7 +163,7 @@ class Operating(cases.ServerCase):
         first.run("until paddock ls /; do sleep 0.2; done; paddock create /theirs x")
         self.start([third])
         self.wait_said(third, "event=another_history")
-        who, show, aside, back = recovery_commands("Quarantine").splitlines()
+        who, show, aside, back = recovery_commands(Job.QUARANTINE).splitlines()
         self.assertRegex(first.run(who.replace("a:2181,b:2181,c:2181", ALL).replace("#", "|| [ $? = 1 ]  #")), r"(?s)A.*B")
         third.run(f"systemctl stop paddockd\n{show}\necho yes | {aside}\nsystemctl start paddockd")
         self.wait_healthy()
@@ -181,7 +179,7 @@ class Operating(cases.ServerCase):
         survivor.run("paddock create /saved x; until paddock get --fresh /saved; do sleep 0.2; done")
         for machine in lost:
             machine.run("systemctl stop paddockd; rm -r /var/lib/zookeeper/paddock")
-        go_on = recovery_commands("Force recovery from a survivor")
+        go_on = recovery_commands(Job.FORCE_RECOVERY)
         survivor.run(f"systemctl stop paddockd\npaddock histories show /var/lib/zookeeper\necho yes | {go_on.strip()}\nsystemctl start paddockd")
         self.start(lost)
         self.wait_healthy()
@@ -195,7 +193,7 @@ class Operating(cases.ServerCase):
         second.write("etc/paddock/zoo.cfg", settings + "".join(VOTERS))
         self.start([first, second])
         first.run("until paddock ls /; do sleep 0.2; done")
-        [commands] = blocks(MONITORING, "Commands")
+        [commands] = blocks(ADMIN_PORT, "Commands")
         told = first.run(f"cd /var/lib/zookeeper\n{commands}\nwc -c snapshot\ncurl 'localhost:7000/metrics?name[]=uptime'")
         self.assertRegex(told, "HTTP/1.1 200 OK")
         self.assertEqual(told.count('"error" : null'), 3)

@@ -26,7 +26,7 @@ if(TARGET paddockd AND TARGET paddock AND NOT PADDOCK_SANITIZE)
   set_tests_properties(secure_ensemble_setup secure_ensemble_clients secure_ensemble_jobs PROPERTIES LABELS packages)
 
   set(jobs "${CMAKE_CURRENT_SOURCE_DIR}/jobs.py" $<TARGET_FILE:paddockd> --commit ${PADDOCK_PREVIOUS_RELEASE})
-  paddock_directory_test(manual_jobs ${jobs} ShownOutput SecureEnsemble Migration.test_debians_zookeeper_is_replaced_in_place)
+  paddock_directory_test(manual_jobs ${jobs} ShownOutput Catalog SecureEnsemble Migration.test_debians_zookeeper_is_replaced_in_place)
   paddock_directory_test(manual_jobs_all ${jobs} SecureEnsemble Disaster Password PlainEnsemble Upgrade Migration)
   paddock_directory_test(manual_monitoring ${jobs} Monitoring)  # it is skipped without Prometheus
   set_tests_properties(manual_jobs manual_jobs_all manual_monitoring PROPERTIES LABELS packages)

@@ -13,6 +13,7 @@ from harness.go import write_module
 from harness.java import SHORT_RUN, jdk_tool
 from harness.servers import apache_classpath, free_port
 from harness.wire import four_letter
+from manual.catalog import Job
 from manual.pages import TOP, blocks
 from manual.readme import commands_in, fetch
 
@@ -95,9 +96,9 @@ class DevServer(DevCase):
         self.assertIn("Created /greeting", output)
         self.assert_clean()
 
-    def test_the_acl_example_of_the_security_page_prints_what_it_shows(self):
+    def test_the_acl_example_of_the_manual_prints_what_it_shows(self):
         (host, port), _, _ = self.announcement(self.launch("0"))
-        transcript, _ = blocks(TOP / "docs/security.md", "Permissions")
+        [transcript] = Job.PROTECT_NODE.blocks()
         for command, expected in commands_in(transcript):
             done = subprocess.run(["bash", "-c", command.replace("paddock ", f"paddock -s {host}:{port} -t 120 ")], env=self.environment,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300, check=False)

@@ -18,7 +18,7 @@ LINK = re.compile(r"docs/([\w.-]+\.md)(?:#([\w-]+))?")
 # The pages that messages, alerts and shipped files name, with the sections that their readers need.
 # Released programs keep printing their links, so do not remove a page from this table.
 REMEDIES = {
-    "backup.md": ["schedule-backups", "copy-backups-off-the-machine", "recover-from-the-loss-of-all-disks", "on-kubernetes"],
+    "backup.md": ["schedule-backups", "copy-backups-off-the-machine", "recover-from-the-loss-of-all-disks", "copy-an-ensemble-for-staging"],
     "clickhouse.md": ["mixed-ensembles"],
     "corruption.md": ["memory-corruption", "replicas-that-differ"],
     "etcd-members.md": ["add-a-member", "remove-or-replace-a-member"],
@@ -32,8 +32,10 @@ REMEDIES = {
     "migrating.md": ["compare-the-replicas", "passwords-that-are-not-ascii", "if-zookeeper-kept-writing-after-the-import"],
     "monitoring.md": ["alerts"],
     "recovery.md": ["if-the-survivor-has-no-vote"],
+    "restore.md": ["replace-all-data-on-kubernetes"],
     "secure-ensemble.md": ["limits", "replace-the-cas", "rebuild-under-new-names"],
-    "security.md": ["permissions", "backups-and-the-admin-port", "protected-etcd-keys", "tls-between-servers"],
+    "security.md": ["permissions", "backups-and-the-admin-port", "protected-etcd-keys", "tls-between-servers", "a-first-ensemble-with-tls"],
+    "tls.md": ["add-tls-to-a-running-ensemble"],
     "troubleshooting.md": ["there-is-no-leader", "a-server-does-not-join"],
     "upgrading.md": ["ensembles-from-paddock-init"],
 }

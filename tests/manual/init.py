@@ -9,7 +9,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from manual.pages import TOP, code_blocks
+from manual.catalog import Job
+from manual.pages import code_blocks
 from manual.readme import commands_in
 
 
@@ -45,10 +46,10 @@ class Init(cases.ServerCase):
         return subprocess.run(command, cwd=self.prod, capture_output=True, check=False).returncode == 0
 
     def test_it_prints_what_the_manual_shows(self):
-        # The rebuild begins with other servers; init_jobs.py runs it.
-        runs = [block.text for block in code_blocks(TOP / "docs/secure-ensemble.md")
-                if block.text.startswith("$ paddock init") and block.heading != "Rebuild under new names"]
-        self.assertTrue(runs)
+        # Each run continues from the one before. The rebuild begins with other servers; init_jobs.py runs it.
+        later = [block.text for job in (Job.RENEW, Job.ADD_SERVERS) for block in code_blocks(job.page)]
+        runs = [text for text in (*Job.CREATE.blocks(), *Job.ADMIT.blocks(), *later) if text.startswith("$ paddock init")]
+        self.assertGreaterEqual(len(runs), 14)
         for command, expected in commands_in("\n".join(runs)):
             self.assertEqual((self.paddock(*command.split()[1:]).strip(), self.errors), (expected.strip(), ""))
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Does the jobs of docs/secure-ensemble.md that follow a leaked key or a disaster, as jobs.py does the ordinary ones.
+"""Does the jobs of docs/certificates.md and docs/restore.md that follow a leaked key or a disaster, as jobs.py does the ordinary ones.
 
   init_jobs.py SERVER [--commit RELEASE_0_5_0] [test names]
 
@@ -14,8 +14,9 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases, missing
 from harness.etcd import fetch
+from manual.catalog import Job
 from manual.hosts import isolate
-from manual.jobs import SECURE, UPGRADING, JobCase
+from manual.jobs import UPGRADING, JobCase
 from manual.pages import blocks
 from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S
 
@@ -84,7 +85,7 @@ class KeysCase(JobCase):
         self.shell(f"paddock drain {stopped}:2281; ssh {stopped} systemctl stop paddockd")
         self.check_writer()
         before = self.starts()
-        self.replay_with_shop(*blocks(SECURE, "Revoke a key"))
+        self.replay_with_shop(*Job.REVOKE.blocks())
         self.assertEqual((self.starts(), self.check_writer()), (before, []))
         self.restart(stopped, "start")
         self.shell(install("zk1", directory="outdated"))
@@ -102,7 +103,7 @@ class KeysCase(JobCase):
         self.assert_admitted("prod/clients/web/client.pem", "get /web")
 
     def change_administrators(self):
-        add, remove = blocks(SECURE, "Add an administrator")
+        add, remove = Job.ADD_ADMINISTRATOR.blocks()
         before = self.starts()
         self.replay_with_shop(add)
         self.assert_admitted("prod/admins/carol/client.pem", "set /shop carol")
@@ -114,14 +115,14 @@ class KeysCase(JobCase):
 
     def revoke_the_administrator(self):
         self.shell("cp -r prod leaked")
-        self.replay_with_shop(*blocks(SECURE, "Change the super user's password"))
+        self.replay_with_shop(*Job.CHANGE_PASSWORD.blocks())
         self.shell(install("zk1", "--restart", "leaked"))
         self.assert_locked_out("leaked/admin/client.pem")
         self.assert_password_changed("leaked/admin/super-password")
 
     def replace_the_cas(self):
         self.shell("cp -r prod stolen")
-        for transcript, file in zip(blocks(SECURE, "Replace the CAs"), ("servers-ca.pem", "client.pem", "servers-ca.pem"), strict=True):
+        for transcript, file in zip(Job.REPLACE_CAS.blocks(), ("servers-ca.pem", "client.pem", "servers-ca.pem"), strict=True):
             self.assertIn(f"give the new {file}", self.replay_with_shop(transcript))
             self.give_to_shop(file)
             self.check_writer()
@@ -210,7 +211,7 @@ class Rebuild(KeysCase):
         # A destroyed host would be silent, and kazoo can spend its whole session timeout on one.
         for name in FIRST:
             self.hosts[name].run("systemctl crash paddockd; rm -r /var/lib/paddock")
-        self.follow(SECURE, "Rebuild under new names")
+        self.follow(Job.REBUILD)
         self.assertLessEqual(set(saved), set(self.writer_report()["kept"]))
         as_web = "paddock --profile none -s n2:2281 --ca web/servers-ca.pem"
         self.assertEqual(self.shell(f"{as_web} --cert web/client.pem get /web/greeting"), "hello\n")
@@ -261,7 +262,7 @@ class Members(KeysCase):
         self.shell("paddock init prod zk1 --client web >commands; echo paddock.discovery.httpPort=8500 >>prod/servers/zk1/zoo.cfg; sh -e commands")
         self.enter("export PADDOCK_PROFILE=$PWD/prod/admin/admin.profile")
         self.run_an_agent()
-        self.shell(re.search(r"`(paddock setAcl /services .*?)`", SECURE.read_text())[1])
+        self.shell(re.search(r"`(paddock setAcl /services .*?)`", Job.ADMIT.page.read_text())[1])
         self.shell("paddock init prod --revoke admin | sh -e")  # a single server cannot be drained
         self.spawn(self.operator, f"exec {AS_WEB} service register shop --address 10.0.0.7 --port 80 -- cat")
         self.wait_until("curl -s zk1:8500/v1/health/service/shop?passing", "10.0.0.7")

@@ -19,15 +19,13 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases, missing
 from harness.etcd import fetch
 from harness.java import SHORT_RUN
+from manual.catalog import Job
 from manual.hosts import isolate
 from manual.pages import TOP, blocks
 from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S, EnsembleCase
-from manual.transcripts import first_missing_line, scripts, steps
+from manual.transcripts import first_missing_line, steps
 
-SECURE, OPERATING, BACKUP, UNDO, SECURITY, UPGRADING, MIGRATING, LEAVING = (
-    TOP / "docs" / f"{name}.md" for name in ("secure-ensemble", "operating", "backup", "undo", "security", "upgrading", "migrating", "leaving"))
-RECOVERY, MONITORING = TOP / "docs/recovery.md", TOP / "docs/monitoring.md"
-LOCKS, CRON = TOP / "docs/shell-locks.md", "Run a cron job on one of several hosts"
+UPGRADING, MIGRATING = Job.UPGRADE.page, Job.MIGRATE.page
 PLAIN_SERVERS = "zk1:2181,zk2:2181,zk3:2181"
 # For the writer where zk2 is destroyed, because kazoo can spend its whole session timeout on a silent host.
 SURVIVORS = "zk1:2281,zk3:2281"
@@ -55,6 +53,13 @@ class ShownOutput(unittest.TestCase):
         for old, new in (("zk1", "zk2"), ("2281", "2181"), ("leader", "observer"), ("Restored", "Not Restored"), ("nodes", "nodes of 7")):
             self.assertIsNotNone(first_missing_line(shown, shown.replace(old, new)), new)
         self.assertEqual(first_missing_line("a\nb", "b\na"), "b")
+
+
+class Catalog(unittest.TestCase):
+    def test_each_job_has_commands_that_a_test_takes(self):
+        sources = "".join(path.read_text() for folder in ("manual", "interop") for path in (TOP / "tests" / folder).glob("*.py"))
+        taken = set(re.findall(r"\bJob\.([A-Z_]+)\b(?!\.page)", sources))
+        self.assertEqual([job.name for job in Job if job.name not in taken or not job.blocks()], [])
 
 
 class JobCase(EnsembleCase):
@@ -97,11 +102,11 @@ class SecureEnsemble(JobCase):
                          "hello\n" + "'x509,'CN=web\n: cdrwa\n" * 2)
 
     def set_up(self):
-        self.follow(SECURE, "Create the ensemble")
+        self.follow(Job.CREATE)
         self.start_writer(SURVIVORS)
 
     def admit_an_application(self):
-        self.follow(SECURE, "Admit an application")
+        self.follow(Job.ADMIT)
         self.assert_application_has_its_node()
 
     def run_a_cron_job(self):
@@ -109,7 +114,7 @@ class SecureEnsemble(JobCase):
         first, second = self.hosts["app1"], self.hosts["app2"]
         for host in (first, second):
             host.run("cd /usr/local/bin; cat >report; chmod +x report", typed="#!/bin/sh\necho $$ $HOLDER\n")
-        distribute, crontab, holders = blocks(LOCKS, CRON)
+        distribute, crontab, holders = Job.CRON.blocks()
         self.replay(distribute)
         *_, user, command = crontab.split(maxsplit=6)
         as_cron = f"exec env HOLDER=$$ PATH=/usr/bin:/bin sh -c {shlex.quote('exec ' + command)}"
@@ -119,18 +124,18 @@ class SecureEnsemble(JobCase):
             early.run(f"while [ -e /proc/{report_pid} ]; do sleep 0.1; done")
             refusal = late.run(as_cron, user=user, code=124).strip()
             self.assertTrue(refusal)
-            self.assertIn(f"`{refusal}`", LOCKS.read_text())
+            self.assertIn(f"`{refusal}`", Job.CRON.page.read_text())
             self.replay(holders.replace("app1", early.name))
             early.run(f"kill {holder_pid}")  # instead of waiting for five minutes
             self.assertEqual(holder.wait(TIMEOUT_S), 0)
 
     def schedule_backups(self):
-        self.follow(BACKUP, "Schedule backups")
+        self.follow(Job.SCHEDULE_BACKUPS)
         self.hosts["zk1"].run("systemctl is-enabled paddock-backup.timer")
 
     def restore_everything(self):
         self.shell("paddock delete /web/greeting")
-        output = self.follow(BACKUP, "Restore a backup")
+        output = self.follow(Job.RESTORE)
         saved, restored = (int(re.search(rf"{text}zxid (0x\w+)", output)[1], 16) for text in ("The backup of .*", "the tree begins at "))
         report = self.writer_report()
         self.assertTrue(report["lost"])
@@ -140,29 +145,29 @@ class SecureEnsemble(JobCase):
 
     def restore_one_subtree(self):
         self.shell("paddock delete /web/greeting")
-        self.follow(BACKUP, "Restore one subtree")
+        self.follow(Job.RESTORE_SUBTREE)
         self.assert_application_has_its_node()
 
     def undo_a_delete(self):
-        self.follow(UNDO, "Undo a delete")
+        self.follow(Job.UNDO_DELETE)
         self.assertNotRegex(self.shell(f"{AS_WEB} history /web"), r"digest:super:\S+=")
         self.assert_application_has_its_node()
 
     def change_a_setting(self):
-        self.follow(OPERATING, "Changing settings")
+        self.follow(Job.CHANGE_SETTING)
         self.wait_for("zk1 applies it", lambda: "event=setting_changed key=maxClientCnxns" in self.hosts["zk1"].log(), TIMEOUT_S)
 
     def restart_all_servers(self):
-        self.follow(OPERATING, "Stopping a server for maintenance")
-        self.follow(OPERATING, "Bootstrap and maintenance")
+        self.follow(Job.STOP)
+        self.replay(*blocks(Job.STOP.page, "Check the ensemble"))
         before = self.starts()
-        self.follow(OPERATING, "Rolling restart")
+        self.follow(Job.ROLLING_RESTART)
         self.assertEqual(self.starts(), [count + 1 for count in before])
 
     def renew_certificates(self):
         before = self.starts()
         self.shell("cp -r prod old")
-        self.follow(SECURE, "Renew certificates")
+        self.follow(Job.RENEW)
         for name in FIRST:
             self.shell(f"cmp -s {{old,prod}}/servers/{name}/server.pem", code=1)
             self.wait_for_certificate(name, 2281)
@@ -174,8 +179,8 @@ class SecureEnsemble(JobCase):
         reads = "until [ -e repaired ]; do printf '%-1000s\\n' 'get /web/greeting'; done"  # few of these long lines fit into the pipe
         flood = self.spawn(host, f"{reads} | paddock --profile /etc/web/web.profile --stop >/dev/null")
         self.wait_until("paddock top --once -n 1", r"x509:CN=web +([6-9]\d|100) ")
-        find, limit, release = blocks(OPERATING, "Finding and throttling a client")
-        listed = re.findall(r"(?m)^(\d+(?:\.\d+){3}|fd00:[0-9a-f:]+) ", self.replay(find))
+        limit, release = Job.THROTTLE.blocks()
+        listed = re.findall(r"(?m)^(\d+(?:\.\d+){3}|fd00:[0-9a-f:]+) ", self.follow(Job.FIND_LOAD))
         self.assertTrue(set(map(ip_address, listed)) & set(map(ip_address, host.addresses)), listed)
         self.replay(limit)
         self.wait_until("paddock -o json limit list", '"delayed":[1-9]')
@@ -186,28 +191,28 @@ class SecureEnsemble(JobCase):
 
     def replace_a_dead_server(self):
         self.replace_machine("zk2", "zk2")
-        self.replay(blocks(SECURE, "Replace a dead server")[0])
+        self.replay(Job.REPLACE_SERVER.blocks()[0])
 
     def grow_to_five(self):
         self.hosts.boot("zk4", "zk5")
         before = self.starts()
-        self.follow(SECURE, "Add servers")
+        self.follow(Job.ADD_SERVERS)
         self.assertEqual(self.starts(), before)
         self.voters = 5
 
     def add_an_observer(self):
         self.hosts.boot("zk6")
-        self.follow(SECURE, "Add an observer")
+        self.follow(Job.ADD_OBSERVER)
         self.observers = 1
 
     def shrink_to_three(self):
-        self.follow(SECURE, "Remove servers")
+        self.follow(Job.REMOVE_SERVERS)
         self.hosts["zk4"].run("grep -r 'PRIVATE KEY' /etc/paddock || systemctl is-active paddockd", code=1)
         self.voters = 3
 
     def replace_a_dead_server_under_another_name(self):
         self.replace_machine("zk2", "zk7")
-        self.replay(blocks(SECURE, "Replace a dead server")[1])
+        self.replay(Job.REPLACE_SERVER.blocks()[1])
 
 
 class Disaster(JobCase):
@@ -217,7 +222,7 @@ class Disaster(JobCase):
         for name in ("zk2", "zk3"):
             self.replace_machine(name, name)
         self.shell("for name in zk2 zk3; do sh prod/servers/$name/install.sh root@$name; done")
-        self.follow(RECOVERY, "Force recovery from a survivor")
+        self.follow(Job.FORCE_RECOVERY)
         self.assertEqual(self.shell(f"{AS_WEB} -s zk3:2281 get /web/greeting"), "hello\n")
         self.start_writer()
         self.check_after_job()
@@ -229,10 +234,10 @@ class Password(JobCase):
         self.start_writer(SURVIVORS)
         # init keeps an edited file, and the hash must suit its algorithm.
         self.shell("sed -i /digestAlg/d prod/servers/zk2/zoo.cfg; cp prod/ca/super-password old")
-        self.follow(SECURE, "Change the super user's password")
+        self.follow(Job.CHANGE_PASSWORD)
         self.check_after_job()
         self.replace_machine("zk2", "zk2")
-        self.replay(blocks(SECURE, "Replace a dead server")[0])
+        self.replay(Job.REPLACE_SERVER.blocks()[0])
         self.check_after_job(backup_host="zk2")
         for name in FIRST:
             for file, code in (("old", 4), ("prod/admin/super-password", 0)):
@@ -242,7 +247,7 @@ class Password(JobCase):
 class Monitoring(JobCase):
     def test_prometheus_scrapes_the_secure_ensemble(self):
         self.create()
-        issue, configuration, query = blocks(MONITORING, "Alerts")
+        issue, configuration, query = Job.ALERTS.blocks()
         self.replay(issue)
         self.shell(f"mkdir etc; cp {shlex.quote(str(TOP))}/conf/monitoring/alerts.yml prod/clients/prometheus/*.pem etc")
         self.shell("cat >etc/prometheus.yml", typed=configuration + "\nglobal: {scrape_interval: 2s}\n")
@@ -253,7 +258,7 @@ class Monitoring(JobCase):
 
 
 class PlainEnsemble(JobCase):
-    """The ensemble that operating.md configures by hand."""
+    """The ensemble that bootstrap.md configures by hand."""
 
     def test_the_members_change_with_restarts_and_a_reload(self):
         self.do(self.bootstrap, self.grow_to_five, self.shrink_to_three, self.replace_a_dead_server)
@@ -263,38 +268,38 @@ class PlainEnsemble(JobCase):
         self.do(self.add_an_observer, self.remove_the_observer)
 
     def bootstrap(self):
-        configuration, start = blocks(OPERATING, "Bootstrap")
+        configuration, start = Job.BOOTSTRAP.blocks()
         self.shell("cat >zoo.cfg", typed=configuration + "\n")
         self.replay(start)
         self.start_writer(SURVIVORS.replace("2281", "2181"), tls=())
 
     def grow_to_five(self):
         self.hosts.boot("zk4", "zk5")
-        self.replay(blocks(OPERATING, "Adding and removing servers")[0])
+        self.follow(Job.ADD_SERVERS_BY_HAND)
         self.voters = 5
 
     def shrink_to_three(self):
-        self.replay(blocks(OPERATING, "Adding and removing servers")[1])
+        self.follow(Job.REMOVE_SERVERS_BY_HAND)
         self.voters = 3
 
     def replace_a_dead_server(self):
         self.replace_machine("zk2", "zk7")
-        self.follow(OPERATING, "Replacing a machine or its disk")
+        self.follow(Job.REPLACE_SERVER_BY_HAND)
 
     def add_an_observer(self):
-        settings, add, _ = blocks(OPERATING, "Without restarts")
+        settings, add, _ = Job.RECONFIG.blocks()
         self.shell("cat >>zoo.cfg", typed=settings.replace("HASH", SUPER_HASH) + "\n")
         for name in FIRST:
             self.shell(f"scp zoo.cfg root@{name}:/etc/paddock/; ssh root@{name} chown -R paddock: /etc/paddock")
-        self.replay(blocks(OPERATING, "Rolling restart")[0].replace("2281", "2181"))
+        self.replay(Job.ROLLING_RESTART.blocks()[0].replace("2281", "2181"))
         self.hosts.boot("zk6")
         self.replay(add)
         self.observers = 1
 
     def remove_the_observer(self):
         for mistake in ("reconfig -remove 6", "--digest super reconfig -add 'server.8=zk8:2888:3888;2181' -remove 1,2"):
-            self.assertIn(f"| `{self.shell(f'paddock {mistake}', code=None).splitlines()[0]}` |", OPERATING.read_text())
-        self.replay(blocks(OPERATING, "Without restarts")[2])
+            self.assertIn(f"| `{self.shell(f'paddock {mistake}', code=None).splitlines()[0]}` |", Job.RECONFIG.page.read_text())
+        self.replay(Job.RECONFIG.blocks()[2])
         self.observers = 0
 
 
@@ -315,9 +320,9 @@ class Upgrade(JobCase):
         self.do(self.roll_back, self.upgrade)
 
     def set_up(self):
-        """The previous release runs with certificates of the operator's own, as in security.md."""
-        issue, install, settings, _ = scripts(SECURITY, "A first ensemble with TLS")
-        configuration, start = blocks(OPERATING, "Bootstrap")
+        """The previous release runs with certificates of the operator's own, as in tls.md."""
+        issue, install, settings, _ = Job.CREATE_WITH_OWN_CA.scripts()
+        configuration, start = Job.BOOTSTRAP.blocks()
         self.shell(issue)
         for name in FIRST:
             self.hosts[name].install(cases.options.previous)
@@ -332,7 +337,7 @@ class Upgrade(JobCase):
 
     def install_on_each(self, programs):
         self.operator.download(programs)
-        replace, health = blocks(UPGRADING, "Rolling upgrade")
+        replace, health = Job.UPGRADE.blocks()
         for name in self.leader_last():
             self.replay(replace.replace("zk1", name))
             self.replay(health)
@@ -357,7 +362,7 @@ class Migration(JobCase):
         self.start_zookeeper()
         self.migrate()
         for name in self.leader_last():
-            self.replay(*blocks(LEAVING, "One server"), self.hosts[name])
+            self.replay(*Job.RETURN_TO_APACHE.blocks(), self.hosts[name])
             self.check_writer()
         self.assertNotIn("paddock", self.shell("paddock health | grep ^zk"))
         self.do(self.replace_in_place)
@@ -366,7 +371,7 @@ class Migration(JobCase):
         new = ("zk4", "zk5", "zk6")
         self.hosts.boot(*new)
         self.start_zookeeper(",".join(FIRST + new))
-        settings, restart, join, health, leave = blocks(MIGRATING, "Under new names")
+        settings, restart, join, health, leave = Job.MIGRATE_TO_NEW_NAMES.blocks()
         for name in FIRST:
             self.hosts[name].run("cat >>/etc/zookeeper/conf/zoo.cfg", typed=settings.replace("HASH", SUPER_HASH) + "\n")
         self.replay(restart)
@@ -391,12 +396,12 @@ class Migration(JobCase):
                 systemctl enable --now zookeeper""", typed=members)
         self.enter(f"export PADDOCK_SERVER={PLAIN_SERVERS}")
         for name in FIRST:
-            self.shell(f"paddock -s {name}:2181 -t {TIMEOUT_S} ls /")
+            self.shell(f"paddock -s {name}:2181 -t {TIMEOUT_S} wait-ready")
         self.start_writer(writers_servers, tls=())
 
     def migrate(self):
-        self.follow(MIGRATING, "Compare the replicas")
-        self.follow(MIGRATING, "If the data is not compared")
+        self.replay(*blocks(MIGRATING, "Compare the replicas"))
+        self.replay(*blocks(MIGRATING, "If the data is not compared"))
         self.replace_in_place()
 
     def replace_in_place(self):
@@ -404,7 +409,7 @@ class Migration(JobCase):
         for name in FIRST:
             self.hosts[name].download(self.hosts.programs)
             self.replay(*blocks(MIGRATING, "Before you begin"), self.hosts[name])
-        replace, health = blocks(MIGRATING, "In place")
+        replace, health = Job.MIGRATE.blocks()
         for name in order:
             self.replay(replace, self.hosts[name])
             self.replay(health)

@@ -1,5 +1,8 @@
 #!/usr/bin/python3
-"""Follows docs/secure-ensemble.md on separate hosts: secure_ensemble.py SERVER --build BUILD-DIRECTORY --compiler CXX [test names]"""
+"""Follows docs/secure-ensemble.md and docs/connecting.md on separate hosts.
+
+  secure_ensemble.py SERVER --build BUILD-DIRECTORY --compiler CXX [test names]
+"""
 import json
 import re
 import select
@@ -13,12 +16,14 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases, missing
 from harness.java import SHORT_RUN
 from harness.servers import apache_classpath
+from manual.catalog import Job
 from manual.hosts import Hosts, isolate
 from manual.pages import TOP, blocks
 from manual.transcripts import first_missing_line, steps
 
-PAGE = TOP / "docs/secure-ensemble.md"
 FIRST = ("zk1", "zk2", "zk3")
+# What `paddock health` must print where a page omits its table. A leader matches "follower" too.
+HEALTH_TABLE = "SERVER MODE ZXID NODES ... NOTES\n" + "\n".join(f"{name}:... follower 0x1 1 ..." for name in FIRST)
 AS_WEB = "paddock --profile prod/clients/web/web.profile"
 TIMEOUT_S = 120
 OF_THE_MACHINE = {"high_latency", "slow_response", "low_disk"}  # findings about the machine that runs the test
@@ -74,8 +79,9 @@ class EnsembleCase(cases.ServerCase):
         run = host.run if host else self.enter
         outputs = []
         # `break` keeps an operator's terminal open, but would hide the failure from this test.
-        for command, shown in steps(transcript.replace("|| break", "|| exit")):
+        for command, printed in steps(transcript.replace("|| break", "|| exit")):
             is_health = "health" in command.split()
+            shown = HEALTH_TABLE if is_health and printed in ("", "...") else printed
             output = run(command, code=None if is_health else 1 if "diff" in command.split() else code)
             deadline = time.monotonic() + TIMEOUT_S
             while is_health and first_missing_line(shown, output) and time.monotonic() < deadline:
@@ -85,10 +91,10 @@ class EnsembleCase(cases.ServerCase):
             outputs.append(output)
         return "".join(outputs)
 
-    def follow(self, page, heading):
-        """Replays every block of a section."""
-        transcripts = blocks(page, heading)
-        self.assertTrue(transcripts, f"{page.name} has no commands under '{heading}'")
+    def follow(self, job):
+        """Replays every block of the job's section."""
+        transcripts = job.blocks()
+        self.assertTrue(transcripts, f"{job.page.name} has no commands under '{job.heading}'")
         return "".join(self.replay(transcript) for transcript in transcripts)
 
     def wait_until(self, script, pattern):
@@ -111,9 +117,9 @@ class EnsembleCase(cases.ServerCase):
             time.sleep(0.5)
 
     def create(self):
-        self.follow(PAGE, "Create the ensemble")
+        self.follow(Job.CREATE)
         self.wait_healthy()
-        self.follow(PAGE, "Admit an application")
+        self.follow(Job.ADMIT)
 
     def start_writer(self, servers="zk1:2281,zk2:2281,zk3:2281", tls=("prod/admin/servers-ca.pem", "prod/admin/client.pem")):
         self.shell("paddock create /writes")
@@ -172,7 +178,7 @@ class Setup(EnsembleCase):
         for command in ("create /top", "ls /prometheus", "delete /locks", "reconfig -remove 3", "drain zk1:2281"):
             self.shell(f"{AS_WEB} {command}", code=4)
         self.shell("paddock --profile prod/clients/prometheus/prometheus.profile get /web/greeting", code=4)
-        self.shell("cd prod/clients/web\n" + blocks(PAGE, "Locks and services in the shell")[0])
+        self.shell("cd prod/clients/web\n" + blocks(Job.ADMIT.page, "Locks and services in the shell")[0])
         self.shell("paddock --profile prod/clients/prometheus/prometheus.profile ls /locks/nightly", code=4)
         self.shell(f"{AS_WEB} elect scheduler -- true")
         self.shell("paddock limit add --requests 100 x509:CN=web; paddock limit remove x509:CN=web")
@@ -228,7 +234,7 @@ class Clients(EnsembleCase):
         directory = self.operator.home / "prod/clients/web"
         for heading, (file, command) in runs.items():
             with self.subTest(heading):
-                [source] = blocks(PAGE, heading)
+                [source] = blocks(Job.ADMIT.page, heading)
                 (directory / file).write_text(source)
                 if heading == "C++":
                     subprocess.run([cases.options.compiler, "-std=c++20", f"-I{TOP}/client/facade/headers", file, f"-L{build}/lib",
@@ -246,7 +252,7 @@ class Jobs(EnsembleCase):
         self.create()
         self.start_writer()
         self.shell("cp -r prod old")
-        self.replay(*blocks(PAGE, "Renew certificates"))
+        self.replay(*Job.RENEW.blocks())
         for name in FIRST:
             old, new = (self.shell(f"openssl x509 -noout -serial -in {each}/servers/{name}/server.pem") for each in ("old", "prod"))
             self.assertNotEqual(old, new)

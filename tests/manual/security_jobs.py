@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Does the jobs of docs/security.md with its commands, while a client writes: security_jobs.py SERVER [test names]"""
+"""Adds TLS, revokes a certificate and protects nodes as the manual does, while a client writes: security_jobs.py SERVER [test names]"""
 import json
 import shlex
 import sys
@@ -9,9 +9,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases, missing
 from harness.etcd import fetch
 from harness.java import SHORT_RUN
+from manual.catalog import Job
 from manual.hosts import isolate
-from manual.jobs import OPERATING, PLAIN_SERVERS, SECURITY, JobCase, is_selected
-from manual.pages import blocks
+from manual.jobs import PLAIN_SERVERS, JobCase, is_selected
 from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S
 
 NO_PERMISSION = 4
@@ -23,17 +23,17 @@ class RunningEnsemble(JobCase):
         self.do(self.add_tls, self.revoke)
 
     def add_tls(self):
-        configuration, start = blocks(OPERATING, "Bootstrap")
+        configuration, start = Job.BOOTSTRAP.blocks()
         self.shell("cat >zoo.cfg", typed=configuration + "\n")
         self.replay(start)
         self.start_writer(PLAIN_SERVERS, tls=())
-        issue, install, *_ = blocks(SECURITY, "A first ensemble with TLS")
+        issue, install, *_ = Job.CREATE_WITH_OWN_CA.blocks()
         self.shell(issue + "\nissue web clients-ca")
         for name in FIRST:
             self.shell(f"openssl verify -x509_strict -CAfile servers-ca.pem {name}.pem; scp {name}.pem ./*-ca.pem root@{name}:")
             self.hosts[name].run(install.replace("zk1", name))
 
-        script, accept, connect, move, remaining, refuse = blocks(SECURITY, "TLS for a running ensemble")
+        script, accept, connect, move, remaining, refuse = Job.ADD_TLS.blocks()
         self.shell("cat >roll.sh", typed=script + "\n")
         for step in (accept, connect):
             self.replay(step)
@@ -57,7 +57,7 @@ class RunningEnsemble(JobCase):
             return f"paddock -s {name}:2281 -t 2 --cert web.pem ls / 2>&1 && echo admitted"
         self.wait_until(reads("zk1"), "admitted")
         self.check_writer()
-        self.follow(SECURITY, "Revoke a certificate")
+        self.follow(Job.REVOKE_WITH_OWN_CA)
         for name in FIRST:
             self.wait_until(reads(name), "has revoked the client certificate")
         self.assertEqual(self.check_writer(), [])
@@ -103,7 +103,7 @@ class PrivateNodes(JobCase):
             self.shell(f"paddock --profile prod/clients/shop/shop.profile -c 'sync /' -c {shlex.quote(command)}", code=code)
 
     def protect_curator(self):
-        source, start, protect = blocks(SECURITY, "Keep Curator's nodes private")
+        source, start, protect = Job.PROTECT_CURATOR.blocks()
         self.shell(f"{AS_WEB} create /web/earlier open")
         self.shell("cat >prod/clients/web/Private.java", typed=source)
         self.shell(f"cd prod/clients/web; export CLASSPATH='{cases.options.curator}/*' JDK_JAVA_OPTIONS='{' '.join(SHORT_RUN)}'\n{start}")
@@ -114,7 +114,7 @@ class PrivateNodes(JobCase):
         self.assert_stranger(NO_PERMISSION, "get /web/earlier")
 
     def protect_kafka(self):
-        admit, settings = blocks(SECURITY, "Keep Kafka's nodes private")
+        admit, settings = Job.PROTECT_KAFKA.blocks()
         self.replay(admit)
         own = "broker.id=1\nlog.dirs=kafka-logs\nlisteners=PLAINTEXT://127.0.0.1:9092\nzookeeper.connection.timeout.ms=100000\n"
         self.shell("rm -rf /etc/kafka; cp -r prod/clients/kafka /etc/kafka; cat >server.properties", typed=f"{settings}\n{own}")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`paddock backup` and `paddock restore --from` (docs/backup.md), on one server and on an ensemble that has lost its disks.
+"""`paddock backup` and `paddock restore --from` (docs/backup.md, docs/restore.md), on one server and on an ensemble that has lost its disks.
 
   backups.py SERVER --shell PADDOCK [--directory DIR] [test names]
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Getting deleted nodes back: who deleted them, the moment before, and one subtree of a backup (docs/undo.md, docs/backup.md).
+"""Getting deleted nodes back: who deleted them, the moment before, and one subtree of a backup (docs/undo.md, docs/restore.md).
 
   undelete.py SERVER --shell PADDOCK [--directory DIR] [test names]
 """

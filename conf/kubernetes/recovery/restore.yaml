@@ -1,5 +1,5 @@
 # Restores the last backup of backup.yaml into a new volume for the pod paddock-0, after the loss of all volumes. No server
-# may run meanwhile: docs/backup.md has the steps. The job refuses a volume that holds data.
+# may run meanwhile: docs/restore.md has the steps. The job refuses a volume that holds data.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

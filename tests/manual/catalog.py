@@ -1,0 +1,68 @@
+"""The manual's tested jobs. The tests that replay a job find its commands through this table, and the index and the site's search must lead to each."""
+from enum import Enum, unique
+
+from manual.pages import TOP, blocks
+from manual.transcripts import scripts
+
+
+@unique
+class Job(Enum):
+    """Each value has the task in a reader's words, and the page and the heading of its commands."""
+
+    CREATE = "Create a secure ensemble", "secure-ensemble.md", "Create the ensemble"
+    BOOTSTRAP = "Create an ensemble by hand", "bootstrap.md", "Bootstrap three servers"
+    CREATE_WITH_OWN_CA = "Create an ensemble with your own CA", "tls.md", "Create an ensemble with your own CA"
+    ADD_TLS = "Add TLS to a running ensemble", "tls.md", "Add TLS to a running ensemble"
+
+    ADMIT = "Connect an application", "connecting.md", "Admit an application"
+    PROTECT_NODE = "Protect a node with an ACL", "access-control.md", "Protect a node with an ACL"
+    PROTECT_CURATOR = "Keep Curator's nodes private", "connecting.md", "Keep Curator's nodes private"
+    PROTECT_KAFKA = "Keep Kafka's nodes private", "connecting.md", "Keep Kafka's nodes private"
+    CRON = "Run a cron job on one of several hosts", "shell-locks.md", "Run a cron job on one of several hosts"
+
+    STOP = "Stop a server for maintenance", "operating.md", "Stopping a server for maintenance"
+    ROLLING_RESTART = "Rolling restart", "operating.md", "Rolling restart"
+    CHANGE_SETTING = "Change settings", "operating.md", "Changing settings"
+    FIND_LOAD = "Find the source of load", "throttling.md", "Find the source of load"
+    THROTTLE = "Throttle a client", "throttling.md", "Throttle a client"
+    ALERTS = "Prometheus alerts", "monitoring.md", "Alerts"
+    UPGRADE = "Rolling upgrade", "upgrading.md", "Rolling upgrade"
+
+    ADD_SERVERS = "Add servers", "members.md", "Add servers with paddock init"
+    ADD_SERVERS_BY_HAND = "Add servers", "members.md", "Add servers by hand"
+    ADD_OBSERVER = "Add an observer", "members.md", "Add an observer"
+    REMOVE_SERVERS = "Remove servers", "members.md", "Remove servers with paddock init"
+    REMOVE_SERVERS_BY_HAND = "Remove servers", "members.md", "Remove servers by hand"
+    RECONFIG = "Add or remove a server without restarts", "members.md", "Add or remove a server without restarts"
+    REPLACE_SERVER = "Replace a dead server", "members.md", "Replace a server with paddock init"
+    REPLACE_SERVER_BY_HAND = "Replace a dead server", "members.md", "Replace a server by hand"
+
+    RENEW = "Renew certificates", "certificates.md", "Renew certificates"
+    REVOKE = "Revoke a key", "certificates.md", "Revoke a key"
+    REVOKE_WITH_OWN_CA = "Revoke a certificate of your own CA", "certificates.md", "Revoke a certificate of your own CA"
+    ADD_ADMINISTRATOR = "Add an administrator", "certificates.md", "Add an administrator"
+    CHANGE_PASSWORD = "Change the super user's password", "certificates.md", "Change the super user's password"
+    REPLACE_CAS = "Replace the CAs", "certificates.md", "Replace the CAs"
+
+    SCHEDULE_BACKUPS = "Schedule backups", "backup.md", "Schedule backups"
+    UNDO_DELETE = "Undo a delete", "undo.md", "Undo a delete"
+    RESTORE_SUBTREE = "Restore one subtree", "restore.md", "Restore one subtree"
+    RESTORE = "Restore the whole ensemble", "restore.md", "Restore the whole ensemble"
+    RESTORE_OFFLINE = "Recover from the loss of all disks", "restore.md", "Recover from the loss of all disks"
+    REBUILD = "Rebuild under new names", "restore.md", "Rebuild under new names"
+    FORCE_RECOVERY = "Force recovery from a survivor", "recovery.md", "Force recovery from a survivor"
+    QUARANTINE = "Quarantine a server's data", "recovery.md", "Quarantine"
+
+    MIGRATE = "Migrate from Apache ZooKeeper", "migrating.md", "In place"
+    MIGRATE_TO_NEW_MACHINES = "Migrate to new machines", "migrating.md", "On new machines"
+    MIGRATE_TO_NEW_NAMES = "Migrate to new machines", "migrating.md", "Under new names"
+    RETURN_TO_APACHE = "Return to Apache ZooKeeper", "leaving.md", "One server"
+
+    def __init__(self, task, page, heading):
+        self.task, self.page, self.heading = task, TOP / "docs" / page, heading
+
+    def blocks(self):
+        return blocks(self.page, self.heading)
+
+    def scripts(self):
+        return scripts(self.page, self.heading)
