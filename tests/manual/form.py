@@ -69,6 +69,14 @@ class Links(unittest.TestCase):
         self.assertEqual([link for link in links if link[1] not in REMEDIES], [], "add the page and its section to REMEDIES")
         self.assertEqual([(file, page, anchor) for file, page, anchor in links if anchor and anchor not in anchors(page)], [])
 
+    def test_a_link_to_a_procedure_that_replaces_all_data_says_so(self):
+        destructive = ("restore-the-whole-ensemble", "restore-with-curl", "recover-from-the-loss-of-all-disks", "replace-all-data-on-kubernetes",
+                       "rebuild-under-new-names", "restore-a-volume-snapshot")
+        self.assertLessEqual(set(destructive), set(anchors("restore.md")))
+        link = re.compile(rf"\[([^\]]*)\]\([^)]*#(?:{'|'.join(destructive)})\)")
+        texts = [(page.name, text) for page in PAGES for text in link.findall(page.read_text())]
+        self.assertEqual([(page, text) for page, text in texts if not re.search("(?i)restor|recover|replac|rebuild", text)], [])
+
     def test_the_linked_pages_have_the_sections_with_the_remedies(self):
         self.assertEqual([f"{page}#{anchor}" for page, wanted in REMEDIES.items() for anchor in wanted if anchor not in anchors(page)], [])
 
