@@ -177,10 +177,10 @@ class Local(LocalSessionCase):
                 self.do(lively, "exists", path_body(path), NO_NODE)
                 return self.sessions(member) == (1, 0)
             self.ensemble.wait_for("the silent one's end", ended, 10)
+            lively.call("closeSession")  # at once, because it sends no pings
             self.wait_closed(silent)
             self.assertIsNone(self.resume(member, silent))
             self.assertEqual(self.zxid(), zxid)
-            lively.call("closeSession")
         self.each_role(prove)
 
     def test_it_ends_when_its_server_finds_no_leader(self):
