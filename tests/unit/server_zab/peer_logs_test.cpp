@@ -127,6 +127,30 @@ TEST_CASE("a copied directory does not vote on the notification that a new conne
   CHECK(voter.logs.least_to_vote_for() == account.position);
 }
 
+TEST_CASE("an empty server takes no result from others while a report may be old") {
+  using quorum::PeerState;
+  const bool has_promised = GENERATE(false, true);
+  Voter voter({.log = kNothing, .has_promises = has_promised});
+  const auto report = [&](int64_t from, PeerState state) {
+    quorum::Notification message{};
+    message.state = state;
+    message.extension = encode_log_summary(kNothing);
+    voter.logs.take_vote(ServerId{from}, read_vote(message));
+    return voter.logs.election_role();
+  };
+  for (const ServerId id : servers({1, 2})) voter.logs.note_connected(id);
+  report(1, PeerState::looking);
+  report(1, PeerState::looking);
+  CHECK(report(2, PeerState::looking) == ElectionRole::candidate);
+
+  const ElectionRole unconfirmed = has_promised ? ElectionRole::candidate : ElectionRole::abstainer;
+  CHECK(report(1, GENERATE(PeerState::leading, PeerState::following)) == unconfirmed);
+  CHECK(report(1, PeerState::looking) == unconfirmed);
+  CHECK(voter.logs.wait_reason() == WaitReason{Kind::first_start, servers({2})});
+  CHECK(report(2, PeerState::looking) == ElectionRole::candidate);
+  CHECK(report(1, PeerState::leading) == ElectionRole::candidate);
+}
+
 TEST_CASE("an epoch in which nothing was written holds up no beginning") {
   Voter voter;
   LogSummary begun = served_by({1, 2, 3});
