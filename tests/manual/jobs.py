@@ -341,6 +341,7 @@ class Upgrade(JobCase):
         for name in self.leader_last():
             self.replay(replace.replace("zk1", name))
             self.replay(health)
+            self.replay("$ paddock health")  # checks the row of each server, which the page leaves out
             self.check_writer()
         self.assert_servers_run(programs)
 
