@@ -6,6 +6,7 @@
 #include "client/renewing_tls_context.h"
 #include "client/stream_transport.h"
 #include "client/tls_context.h"
+#include "client/tls_server_name.h"
 
 namespace paddock::client {
 namespace {
@@ -22,6 +23,8 @@ class TlsTransport : public StreamTransport<TlsStream> {
         context_(std::move(context)),
         verify_host_(verify_host),
         server_name_(std::move(server_name)) {}
+
+  void set_server_name(std::string name) { server_name_ = std::move(name); }
 
  private:
   std::shared_ptr<TlsStream> make_stream(const boost::asio::any_io_executor& executor,
@@ -49,7 +52,7 @@ class TlsTransport : public StreamTransport<TlsStream> {
 
   const GetContext context_;
   const bool verify_host_;
-  const std::string server_name_;
+  std::string server_name_;
 };
 
 // The results of certificate verification, as errors.
@@ -80,6 +83,15 @@ Result<MakeTransport> make_tls_transport(const TlsOptions& options,
       [context, verify_host = options.verify_host](const boost::asio::any_io_executor& executor) {
         return std::make_shared<TlsTransport>(executor, context, verify_host);
       });
+}
+
+MakeTransport with_server_name(MakeTransport make, std::string name) {
+  if (!make) return make;
+  return [make = std::move(make), name = std::move(name)](const boost::asio::any_io_executor& executor) {
+    auto transport = make(executor);
+    if (auto* const tls = dynamic_cast<TlsTransport*>(transport.get())) tls->set_server_name(name);
+    return transport;
+  };
 }
 
 Result<MakeTransport> make_unverified_tls_transport() {

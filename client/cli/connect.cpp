@@ -202,6 +202,7 @@ Result<Target> make_target(const Arguments& options, Warn warn) {
   connection.connect_timeout_ms = timeout("--connect-timeout", connection.connect_timeout_ms, 1000);
   connection.session_timeout_ms = timeout("--timeout", connection.session_timeout_ms, 1);
   connection.has_own_timeout = options.has("--timeout");
+  connection.has_own_connect_timeout = options.has("--connect-timeout");
   connection.read_only = options.has("--read-only");
   if (!reader.status()) return reader.status().fault();
   if (const Status applied = apply_security(options, warn, target); !applied) return applied.fault();

@@ -21,6 +21,7 @@ struct ConnectionOptions {
   int32_t session_timeout_ms = 30000;
   bool has_own_timeout = false;        // the user has chosen it
   int64_t connect_timeout_ms = 10000;  // how long to be without a server before giving up
+  bool has_own_connect_timeout = false;
   bool read_only = false;
   MakeTransport transport = nullptr;  // null: TCP
   MakeInitiator login = nullptr;      // null: none

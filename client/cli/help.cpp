@@ -1,8 +1,10 @@
 #include "client/cli/help.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "protocol/base/text.h"
 
@@ -35,9 +37,9 @@ A value in SECONDS, MS or DAYS may instead have the unit ms, s, m, h, d or w, as
 Results go to standard output. Errors and watch events go to standard error.
 A script continues after a failed command and exits with the code of the last failure. Use --stop to
 exit at the first failure.
+)";
 
-Exit codes:
-  0    success
+constexpr std::string_view kExitCodeHelp = R"(  0    success
   1    the server rejected the request, or the answer is no (no match, different, unhealthy, corrupt)
   2    invalid arguments
   3    no server was reachable, or the connection was lost
@@ -45,9 +47,10 @@ Exit codes:
   5    version mismatch, or a transaction failed
   127  unknown command
   130  interrupted by Ctrl-C
+)";
 
-Environment:
-  PADDOCK_PROFILE         default of --profile; takes precedence over the other variables. If
+constexpr std::string_view kEnvironmentHelp =
+    R"(  PADDOCK_PROFILE         default of --profile; takes precedence over the other variables. If
                           PADDOCK_SERVER names other servers, commands that replace a subtree refuse
   PADDOCK_SERVER          default of --server
   PADDOCK_OUTPUT          default of --output
@@ -55,6 +58,22 @@ Environment:
   PADDOCK_STORE_PASSWORD  password of the files of --ca and --cert
   XDG_CONFIG_HOME         replaces ~/.config in the path of the default profile
   NO_COLOR                disables colors
+)";
+
+constexpr std::string_view kReferenceHeader = R"(# Shell reference
+
+This page lists every command and option of `paddock`. `paddock help COMMAND` and `man paddock` show the same text. For an introduction, see
+[the guide to the shell](shell.md), which also says [where the manual describes each task](shell.md#find-the-command-for-a-task).
+
+```text
+paddock [OPTIONS] [COMMAND [ARGUMENTS]]
+```
+
+Examples that do not begin with `paddock` are written as at the prompt. In the system's shell, put `paddock` and its options before them.
+A value in `SECONDS`, `MS` or `DAYS` may instead have the unit `ms`, `s`, `m`, `h`, `d` or `w`, as in `5s` or `1h30m`. An `ACL` is
+`SCHEME:ID:PERMISSIONS[,...]`.
+
+The program generates this page from its command table: `paddock --markdown-reference >docs/shell-reference.md`.
 )";
 
 // "-s, --server"
@@ -127,6 +146,63 @@ std::string roff_command(const Command& command) {
   text += ".RE\n";
   if (command.subcommands == nullptr) return text;
   for (const Command& each : *command.subcommands) text += roff_command(each);
+  return text;
+}
+
+// Whether Markdown would misread the word, or a reader would type it.
+bool is_code_word(std::string_view word) {
+  const bool is_flag = word.starts_with('-') || word.starts_with('+');
+  return is_flag || word.starts_with('/') || word.find_first_of("$~<>*_|[]\\:=") != std::string_view::npos;
+}
+
+// Turns flags, paths, variables and quoted phrases into code spans.
+std::string markdown(std::string_view text) {
+  std::string result;
+  while (!text.empty()) {
+    const size_t start = std::min(text.find_first_not_of(" \n("), text.size());
+    result += text.substr(0, start);
+    text.remove_prefix(start);
+    const size_t end = text.find_first_of("'`\"") == 0 ? text.find(text.front(), 1) : std::string_view::npos;
+    if (end != std::string_view::npos) {
+      // Double quotes are part of what the reader types.
+      result += fmt::format("`{}`", text.front() == '"' ? text.substr(0, end + 1) : text.substr(1, end - 1));
+      text.remove_prefix(end + 1);
+      continue;
+    }
+    const std::string_view token = text.substr(0, text.find_first_of(" \n"));
+    const std::string_view word =
+        token.substr(0, token.ends_with("...") ? token.size() : token.find_last_not_of(",;:.)") + 1);
+    result +=
+        is_code_word(word) ? fmt::format("`{}`{}", word, token.substr(word.size())) : std::string(token);
+    text.remove_prefix(token.size());
+  }
+  return result;
+}
+
+std::string markdown_flags(const std::vector<FlagSpec>& flags) {
+  std::string text = flags.empty() ? "" : "\n| Option | Meaning |\n|---|---|\n";
+  for (const FlagSpec& flag : flags) {
+    text += fmt::format("| `{}{}{}` | {} |\n", flag_spellings(flag), flag.value.empty() ? "" : " ",
+                        flag.value, markdown(flag_description(flag)));
+  }
+  return text;
+}
+
+std::string markdown_command(const Command& command, std::string_view heading) {
+  std::string summary = markdown(command.summary);
+  summary.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(summary.front())));
+  std::string text = fmt::format("\n{} paddock {}\n\n{}.", heading, command.name, summary);
+  if (!command.also.empty()) text += fmt::format(" Its other name is `{}`.", command.also);
+  if (command.is_program) text += " It does not run at the prompt or in a script of the shell.";
+  text += fmt::format("\n\n```text\npaddock {}\n```\n{}", wrapped_text(usage_text(command), 8),
+                      markdown_flags(command.flags));
+  if (!command.details.empty()) text += fmt::format("\n{}\n", markdown(command.details));
+  if (!command.examples.empty()) {
+    text += fmt::format("\nExample{}:\n\n```text\n{}\n```\n", command.examples.size() > 1 ? "s" : "",
+                        fmt::join(command.examples, "\n"));
+  }
+  if (command.subcommands == nullptr) return text;
+  for (const Command& each : *command.subcommands) text += markdown_command(each, "####");
   return text;
 }
 
@@ -219,7 +295,8 @@ std::string program_help() {
     text += fmt::format("  {:<{}}{}\n", fmt::format("{} {}", flag_spellings(option), option.value),
                         kColumn - 2, wrapped_text(flag_description(option), kColumn));
   }
-  return text + std::string(kHelpFooter);
+  return fmt::format("{}{}\nExit codes:\n{}\nEnvironment:\n{}", text, kHelpFooter, kExitCodeHelp,
+                     kEnvironmentHelp);
 }
 
 std::string manual_sections(const CommandTable& table) {
@@ -230,6 +307,26 @@ std::string manual_sections(const CommandTable& table) {
     for (const Command& command : family.commands) text += roff_command(command);
   }
   return text;
+}
+
+std::string markdown_reference(const CommandTable& table) {
+  std::string index;
+  std::string commands;
+  for (const Family& family : table) {
+    std::vector<std::string> links;
+    commands += fmt::format("\n## {}\n", family.title);
+    for (const Command& command : family.commands) {
+      links.push_back(fmt::format("[`{}`](#paddock-{})", command.name, to_lower(command.name)));
+      commands += markdown_command(command, "###");
+    }
+    index += fmt::format("| {} | {} |\n", family.title, fmt::join(links, ", "));
+  }
+  return fmt::format(
+      "{}\n| Group | Commands |\n|---|---|\n{}\n## Global options\n\nOptions come before the command. "
+      "`--profile`, `--output`, `--read-only`, and those for TLS and logins may also follow it.\n{}"
+      "\n## Environment variables\n\n```text\n{}```\n\n## Exit codes\n\nSome commands have further codes, "
+      "which their entries list.\n\n```text\n{}```\n{}",
+      kReferenceHeader, index, markdown_flags(global_options()), kEnvironmentHelp, kExitCodeHelp, commands);
 }
 
 Candidates complete_word(const CommandTable& table, const std::vector<FlagSpec>& options,

@@ -1,4 +1,4 @@
-// Help, the manual page and completion, all generated from the command table. Pure.
+// Help, the manual page, the reference and completion, all generated from the command table. Pure.
 #pragma once
 
 #include <string>
@@ -17,6 +17,8 @@ std::string help_text(const Command& command);
 std::string program_help();
 // The sections OPTIONS and COMMANDS of conf/man/paddock.1.in, in roff.
 std::string manual_sections(const CommandTable& table);
+// The whole of docs/shell-reference.md.
+std::string markdown_reference(const CommandTable& table);
 
 struct Candidates {
   // The scripts in conf/completion offer the "words", znode "paths", local "files", or "programs".

@@ -16,7 +16,7 @@ constexpr std::pair<std::string_view, std::string_view> kForeignCommands[] = {
     {"list", "ls"},        {"mkdir", "create"},     {"put", "create --or-set"}, {"remove", "delete"},
     {"rmdir", "delete"},   {"status", "health"},    {"touch", "create"},        {"undo", "restore"},
     {"revert", "restore"}, {"rollback", "restore"}, {"login", "addauth"},       {"member", "config"},
-    {"members", "config"}, {"endpoint", "health"}};
+    {"members", "config"}, {"endpoint", "health"},  {"wait", "wait-ready"},     {"ready", "wait-ready"}};
 
 // Those of etcdctl, curl and flock.
 constexpr std::pair<std::string_view, std::string_view> kForeignFlags[] = {

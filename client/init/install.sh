@@ -21,6 +21,10 @@ fail() { say "$@" >&2; exit 1; }
 as_service() { (cd / && runuser -u paddock -- "$@"); }
 as_super() { as_service paddock --profile $etc/admin.profile "$@"; }
 is_running() { systemctl --quiet is-active paddockd; }
+# The shell of release 0.5.0 has no wait-ready.
+wait_until_serving() {
+  if paddock help wait-ready >/dev/null 2>&1; then as_super wait-ready; else as_super -t 600 ls /; fi
+}
 
 setting() { # KEY FILE
   sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*$1[[:space:]]*[=:][[:space:]]*//p" "$2" | tail -n 1
@@ -306,7 +310,7 @@ check_config
 confirm_access
 if $installed && [ "$option" = --restart ]; then
   systemctl start paddockd
-  as_super -t 600 ls / >/dev/null || fail "the server does not serve again. Read its log, and repair it before you restart another"
+  wait_until_serving >/dev/null || fail "the server does not serve again. Read its log, and repair it before you restart another"
   say "restarted server $(cat myid)"
 elif [ "$option" = --no-start ] || [ -e "$data/paddock" ]; then
   say "installed server $(cat myid); to start it: systemctl enable --now paddockd"

@@ -90,11 +90,6 @@ class PortProbe {
   std::string error_;
 };
 
-struct Diagnosis {
-  std::string text;             // empty: the probes show no cause
-  bool replaces_error = false;  // the client's own error would mislead
-};
-
 class PortDiagnosis {
  public:
   PortDiagnosis(boost::asio::io_context& io, HostPort server, const ConnectionOptions& options)
@@ -129,10 +124,21 @@ class PortDiagnosis {
     std::string cause = same_.met_zookeeper() ? state_text() : protocol_text();
     const bool replaces_error = !cause.empty();
     if (cause.empty()) cause = outage_text();
-    return {cause.empty() ? cause : fmt::format("{} {}", to_string(server_), cause), replaces_error};
+    return {cause.empty() ? cause : fmt::format("{} {}", to_string(server_), cause), replaces_error,
+            is_mistake()};
   }
 
  private:
+  bool is_mistake() const {
+    if (same_.met_zookeeper()) return false;
+    // A clock may still be set, and a server may recover from an error of its own.
+    if (same_.failed_with("not yet valid") || same_.failed_with("internal error")) return false;
+    const std::string cause = protocol_text();
+    return has_separator() || (!cause.empty() && cause != closing_text());
+  }
+
+  bool has_separator() const { return server_.host.find_first_of("; ") != std::string::npos; }
+
   std::shared_ptr<Transport> open(const MakeTransport& make) const {
     return make ? make(io_.get_executor()) : make_tcp_transport(io_.get_executor());
   }
@@ -168,8 +174,7 @@ class PortDiagnosis {
   }
 
   std::string outage_text() const {
-    if (server_.host.find_first_of("; ") != std::string::npos)
-      return "is not a host; separate servers with commas";
+    if (has_separator()) return "is not a host; separate servers with commas";
     if (same_.failed_with("Connection refused") && may_mean_secure_server(server_))
       return fmt::format(
           "is not listening. This host has a secure server; to use it, run as root: paddock "
@@ -254,14 +259,25 @@ class PortDiagnosis {
   PortProbe https_;
 };
 
-// Returns one result for each server.
 std::vector<Diagnosis> diagnose_servers(const std::vector<HostPort>& servers,
                                         const ConnectionOptions& options) {
+  std::vector<DiagnosisRequest> requests;
+  requests.reserve(servers.size());
+  for (const HostPort& server : servers) requests.push_back({server, options});
+  return diagnose(requests);
+}
+
+}  // namespace
+
+std::vector<Diagnosis> diagnose(const std::vector<DiagnosisRequest>& requests) {
   boost::asio::io_context io;
   std::deque<PortDiagnosis> ports;
-  for (const HostPort& server : servers) ports.emplace_back(io, server, options);
+  std::chrono::milliseconds limit(kLongestDiagnosisMs);
+  for (const auto& [server, options] : requests) {
+    ports.emplace_back(io, server, options);
+    limit = std::min(limit, std::chrono::milliseconds(options.connect_timeout_ms));
+  }
   const auto began = std::chrono::steady_clock::now();
-  const std::chrono::milliseconds limit(std::min(options.connect_timeout_ms, kLongestDiagnosisMs));
   const auto run_until = [&](auto is_done, std::chrono::milliseconds time) {
     io.restart();
     while (!std::ranges::all_of(ports, is_done) && io.run_one_until(began + time) > 0) {
@@ -278,8 +294,6 @@ std::vector<Diagnosis> diagnose_servers(const std::vector<HostPort>& servers,
   for (const PortDiagnosis& port : ports) causes.push_back(port.result());
   return causes;
 }
-
-}  // namespace
 
 size_t print_diagnoses(const std::vector<HostPort>& servers, const ConnectionOptions& options) {
   if (servers.empty()) return 0;

@@ -14,6 +14,20 @@
 
 namespace paddock::client::shell {
 
+struct DiagnosisRequest {
+  HostPort server;
+  ConnectionOptions options;
+};
+
+struct Diagnosis {
+  std::string text;             // the cause and the remedy; empty: the probes show no cause
+  bool replaces_error = false;  // the client's own error would mislead
+  bool is_mistake = false;      // the port or the TLS settings are wrong, so waiting does not help
+};
+
+// Probes all servers at once, and returns one result for each.
+std::vector<Diagnosis> diagnose(const std::vector<DiagnosisRequest>& requests);
+
 // Prints the cause and the remedy for each server whose probes show one, on standard error. Returns the
 // number of those servers.
 size_t print_diagnoses(const std::vector<HostPort>& servers, const ConnectionOptions& options);

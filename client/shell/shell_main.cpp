@@ -162,12 +162,14 @@ int run_invocation(const cli::Invocation& line) {
 int shell_main(std::vector<std::string> arguments) {
   // The session must still be closed when the reader of the output exits early.
   std::signal(SIGPIPE, SIG_IGN);
-  // These two are for the completion scripts and the installation.
+  // These are for the completion scripts, the installation and the manual.
   if (!arguments.empty() && arguments.front() == "--complete") {
     return print_completion({arguments.begin() + 1, arguments.end()});
   }
   if (arguments == std::vector<std::string>{"--manual-sections"})
     return print_and_exit(cli::manual_sections(command_table()));
+  if (arguments == std::vector<std::string>{"--markdown-reference"})
+    return print_and_exit(cli::markdown_reference(command_table()));
   try {
     return run_invocation(cli::parse_command_line(command_table(), arguments));
   } catch (const std::bad_alloc&) {

@@ -316,6 +316,10 @@ shell::Command etcd_command() {
       .paths = 0,
       .needs_session = false,
       .run = run_etcd,
+      .details =
+          "'etcd import' loads a snapshot into a running ensemble.\n\n"
+          "'etcd restore' with --prefix or --all-keys returns those keys to a time, a revision or a backup.\n"
+          "With only --from, it restores etcd's whole keyspace from a backup or a snapshot file.",
   };
 }
 

@@ -64,6 +64,7 @@ shell::Command export_command() {
       .paths = 0,
       .needs_session = false,
       .run = run_export,
+      .details = "Unlike 'paddockd --export', it writes nothing to DATADIR.",
       .is_offline = true,
       .count_advice = kExportAdvice,
   };

@@ -314,6 +314,12 @@ shell::Command histories_command() {
       .paths = 0,
       .needs_session = false,
       .run = run_histories,
+      .details =
+          "Without arguments, it shows the cluster identity of the running servers. 'show DATADIR...' shows that of\n"
+          "stopped servers, with their quarantined data. Both exit with 1 if the identities differ.\n\n"
+          "'aside' quarantines a server's data, and 'back' brings it back. 'continue' forces recovery from a survivor.\n"
+          "Of these three, only 'continue' works on a running server and takes --bump-revision.\n\n"
+          "'accept-copy' opens a copy of a running server's directory that a start has refused or quarantined.",
       .is_offline_with = names_directory,
   };
 }

@@ -52,6 +52,9 @@ shell::Command word_command() {
       .paths = 0,
       .needs_session = false,
       .run = run_word,
+      .details =
+          "It also works over TLS. 'srvr more', as one argument, adds Paddock's own lines to the response.\n"
+          "It exits with 1 if a server does not respond.",
   };
 }
 

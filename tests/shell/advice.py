@@ -196,7 +196,7 @@ class Logins(ShellCase):
         self.assertEqual(self.run_shell("get", "/private", "--digest", "bob")[::2], (2, "--digest: $PADDOCK_PASSWORD is not set\n"))
 
     def test_every_command_takes_the_login_options_after_its_name(self):
-        commands = set(re.findall(r"(?m)^  (\w+)", self.out("help"))) - {"service", "multi"} | {"service list"}
+        commands = set(re.findall(r"(?m)^  ([\w-]+)", self.out("help"))) - {"service", "multi"} | {"service list"}
         self.assertGreater(len(commands), 50)
         # The unknown flag comes last, so the command is parsed completely and does not run.
         for command in sorted(commands):

@@ -112,7 +112,7 @@ class Completeness(ShellCase):
         return subprocess.check_output([cases.options.server, *words, "--help"], text=True)
 
     def test_a_transcript_passes_each_option_of_each_command(self):
-        commands = re.findall(r"(?m)^  (\w+)", self.out("help"))
+        commands = re.findall(r"(?m)^  ([\w-]+)", self.out("help"))
         texts = {command: self.out("help", command) for command in commands if command != "service"}
         texts |= {program: self.out(*program.split(), "--help") for program in SUBCOMMANDS}
         texts |= {"paddock": self.out("--help"), "paddockd": self.server_help()}
@@ -120,7 +120,7 @@ class Completeness(ShellCase):
         self.assertIn(("--check-interval", "--interval"), listed["service register"])
         self.assertIn(("--overwrite",), listed["cp"])
         passed = set()
-        for page in (transcripts.GUIDE, transcripts.FURTHER, PAGE):
+        for page in (*transcripts.GUIDES, transcripts.FURTHER, PAGE):
             passed.update(pair for words in typed_commands(page) for pair in passed_options(words, listed["paddock"]))
         missing = [f"{command} {names[0]}" for command, options in listed.items() for names in options
                    if not any((command, name) in passed for name in names)]

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""Replays the transcripts of docs/shell.md and transcripts.md: transcripts.py SERVER --shell build/bin/paddock.
+"""Replays the transcripts of docs/shell*.md and transcripts.md: transcripts.py SERVER --shell build/bin/paddock.
 
 A transcript is a fenced block with lines "$ COMMAND", which a shell runs, or "[paddock: ...] LINE" and "multi> LINE",
 which one `paddock` reads from its input. Below each stands what it prints, on either output. The blocks under one heading
 go on one server, which is new at each heading. "..." stands for anything, within a line or for any lines; times, session
 ids, digests, ports, the counter of a zxid and the number of blanks between columns are not compared. 127.0.0.1:2181 is the
-server, `data` its dataDir. A block without such lines is no transcript."""
+server, `data` its dataDir, and nobody listens on 127.0.0.1:2182. A block without such lines is no transcript."""
 import os
 import re
 import subprocess
@@ -13,11 +13,13 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from shell_case import PATIENCE_S, REPOSITORY, ShellCase, cases, main  # noqa: E402
+from shell_case import PATIENCE_S, REPOSITORY, ShellCase, cases, free_port, main  # noqa: E402
 
-GUIDE = REPOSITORY / "docs" / "shell.md"
+GUIDES = [REPOSITORY / "docs" / name for name in ("shell.md", "shell-locks.md", "shell-copying.md")]
+REFERENCE = REPOSITORY / "docs" / "shell-reference.md"
+ON_SEVERAL_HOSTS = "Run a cron job on one of several hosts"  # tests/manual/jobs.py replays it
 FURTHER = Path(__file__).resolve().with_suffix(".md")
-DEFAULT = "127.0.0.1:2181"
+DEFAULT, STOPPED = "127.0.0.1:2181", "127.0.0.1:2182"
 COMMAND = re.compile(r"\$ (.*)")
 PROMPT = re.compile(r"(?:\[paddock: [^\]]*\]|multi>) (.*)")
 VARIES = [(re.compile(r"(?<=digest )0x[0-9a-f]+|(?<=digest\":\")0x[0-9a-f]+|0x[0-9a-f]{12,}"), "HEX"),
@@ -93,6 +95,8 @@ class TranscriptCase(ShellCase):
         """In one sh, so that $? and variables mean what they say."""
         mark = "--- end of a step ---"
         script = "".join(f"{step.typed.replace(DEFAULT, self.environment['PADDOCK_SERVER'])}\n{{ code=$?; echo '{mark}'; (exit $code); }} 2>&1\n" for step in found)
+        if STOPPED in script:
+            script = script.replace(STOPPED, f"127.0.0.1:{free_port()}")
         programs = self.directory / "bin"
         programs.mkdir(exist_ok=True)
         if not (programs / "paddock").exists():
@@ -112,14 +116,14 @@ class TranscriptCase(ShellCase):
         whole.printed = [line for step in found for line in step.printed]
         self.check(whole, done.stdout.splitlines())
 
-    def replay_page(self, page):
+    def replay_page(self, page, least=30):
         self.page = page
         heading, replayed = None, 0
         for title, first, block in blocks(page.read_text()):
             kinds = ((COMMAND, self.replay_commands), (PROMPT, self.replay_prompt))
             for pattern, replay in kinds:
                 found = steps(block, first, pattern)
-                if not found:
+                if not found or title == ON_SEVERAL_HOSTS:
                     continue
                 if heading not in (None, title):
                     self.server.kill()
@@ -129,45 +133,33 @@ class TranscriptCase(ShellCase):
                 replay(found)
                 replayed += len(found)
                 break
-        self.assertGreater(replayed, 30, "where are the transcripts?")
+        self.assertGreater(replayed, least, "where are the transcripts?")
 
 
 class Transcripts(TranscriptCase):
     def test_the_guide_tells_what_happens(self):
-        self.replay_page(GUIDE)
+        self.replay_page(GUIDES[0])
+
+    def test_the_page_on_locks_shows_real_output(self):
+        self.replay_page(GUIDES[1], least=2)
+
+    def test_the_page_on_copying_shows_real_output(self):
+        self.replay_page(GUIDES[2], least=10)
 
     def test_further_commands_and_errors_print_their_transcripts(self):
         self.replay_page(FURTHER)
 
-    def test_the_guide_has_an_entry_for_every_command_and_option(self):
-        first_cells = " ".join(re.findall(r"(?m)^\| (`.*?) \| ", GUIDE.read_text()))
-        entries = set(re.findall(r"`([\w-]+)", first_cells))
-        commands = {line.split()[0] for line in self.out("help").splitlines() if line.startswith("  ")}
-        options = set(re.findall(r"(?m)^  (?:-\w, )?(--[a-z-]+)", self.out("--help")))
-        self.assertEqual((commands | options) - entries, set())
+    def test_the_reference_is_up_to_date(self):
+        self.assertEqual(REFERENCE.read_text(), self.out("--markdown-reference"),
+                         "regenerate it: build/bin/paddock --markdown-reference >docs/shell-reference.md")
 
-    def test_the_guide_gives_each_command_the_flags_of_the_command_table(self):
-        manual = re.sub(r"\\f[IR]", "", self.out("--manual-sections").replace("\\-", "-"))
-        table = {}  # by command, with those of its subcommands: the spellings of each flag, and its value
-        for name, body in re.findall(r"(?m)^\\fB(\w+).*\n.*\n\.RS\n((?s:.*?))^\.RE", manual):
-            table.setdefault(name, set()).update(re.findall(r"(?m)^\\fB(-[\w-]+(?:, -[\w-]+)?) ?(.*)", body))
-        self.assertIn(("--at", "WHEN"), table["ls"])
-        guide, reference = GUIDE.read_text().split("## Command reference")
-        synopses = re.findall(r"`(.*?)`", " ".join(re.findall(r"(?m)^\| (`.*?) \| ", reference)))
-        sections = {"lock": "Locks", "elect": "Locks", "semaphore": "Locks", "service": "Services", "agent": "agent"}
-        del table["bench"]  # the guide refers to its --help
-        for name, flags in table.items():
-            with self.subTest(name):
-                text = (re.search(rf"(?s)## {sections[name]}.*?\n## ", guide)[0] if name in sections
-                        else " ".join(each for each in synopses if each.split()[0] == name))
-                # The guide describes these two once for all commands.
-                shown = {"--digest", "--fresh", *re.findall(r"(?<![\w-])--?\w[\w-]*", text)}
-                self.assertEqual([names for names, _ in flags if shown.isdisjoint(names.split(", "))], [])
-                if name not in sections:
-                    takes_value = {flag: bool(value) for names, value in flags for flag in names.split(", ")}
-                    self.assertLessEqual(shown, {"--digest", "--fresh", *takes_value})
-                    for flag, value in re.findall(r"\[(-[\w-]+)( [A-Z:]+)?\]", text):
-                        self.assertEqual(bool(value), takes_value[flag], flag)
+    def test_the_reference_has_every_command_and_option_of_the_help(self):
+        start, *rest = re.split(r"(?m)^### paddock (.*)", REFERENCE.read_text())
+        sections = dict(zip(rest[::2], rest[1::2]))
+        self.assertEqual(list(sections), re.findall(r"(?m)^  ([\w-]+)", self.out("help")))
+        texts = [(self.out("help", name), section) for name, section in sections.items()] + [(self.out("--help"), start)]
+        self.assertEqual([flag for text, section in texts for flag in re.findall(r"(?m)^ {2,4}(-[\w-]+)", text)
+                          if not re.search(rf"(?m)^\| `{flag}[`, ]", section)], [])
 
 
 if __name__ == "__main__":

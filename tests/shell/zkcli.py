@@ -100,7 +100,7 @@ history
 
 EXIT_CODES = [("ls /", 0), ("get /none", 1), ("no-such-command", 127)]
 
-# What is told in other words, or elsewhere, with reasons (docs/shell.md, "Where it differs from zkCli").
+# What is told in other words, or elsewhere, with reasons (docs/shell.md, "Differences from Apache's zkCli").
 NOISE = re.compile(r"Connecting to|Welcome to ZooKeeper|JLine support|SLF4J|^log4j|WatchedEvent state:SyncConnected type:None"
                    r"|^ZooKeeper CLI version|^paddock \d")
 EVENT = re.compile(r"^WatchedEvent state:SyncConnected (type:Node\S+ path:\S+).*\n", re.M)

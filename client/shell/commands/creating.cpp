@@ -168,7 +168,9 @@ Command create_command() {
       .flags = {{"-e", "", "ephemeral: the node is deleted when this session ends"},
                 {"-s", "", "sequential: append a sequence number to the name"},
                 {"-c", "", "container: the node is deleted after its last child is deleted"},
-                {"-t", "MS", "TTL: the node is deleted after this time without changes and children"},
+                {"-t", "MS",
+                 "TTL: the node is deleted after this time without changes and children; needs "
+                 "extendedTypesEnabled"},
                 {"-p", "", "also create missing parents, in the same transaction"},
                 {"--or-set", "", "if the node exists, set its data instead of failing"},
                 kDataFileFlag,

@@ -105,6 +105,7 @@ Family lookup_commands() {
                .most = 1,
                .paths = 0,
                .run = session,
+               .details = "To show other sessions, the servers must allow the four-letter word cons.",
            },
            {
                .name = "owner",

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "client/shell/commands/consent.h"
+#include "client/shell/commands/waiting.h"
 #include "client/shell/ensemble/attendance.h"
 #include "client/shell/ensemble/balance_plan.h"
 #include "client/shell/ensemble/ensemble.h"
@@ -359,6 +360,7 @@ Family maintenance_commands() {
                .needs_session = false,
                .run = undrain,
            },
+           wait_ready_command(),
            {
                .name = "balance",
                .summary = "spread the clients evenly over the servers of the ensemble",
@@ -367,6 +369,7 @@ Family maintenance_commands() {
                .paths = 0,
                .needs_session = false,
                .run = balance,
+               .details = "It exits with 0 if the numbers of clients then differ by at most one.",
            }}};
 }
 

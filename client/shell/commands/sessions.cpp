@@ -138,6 +138,8 @@ Family session_commands() {
            .needs_session = false,
            .run = history,
            .places = true,
+           .details = "PATH may be a deleted node. 'history purge' removes its earlier values from all servers.\n"
+                      "As JSON, --reach prints the fields zxid, time, limit and gaps.",
        },
        {
            .name = "redo",

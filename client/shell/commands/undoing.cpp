@@ -98,6 +98,12 @@ Command restore_command() {
       .most = 1,
       .needs_session = false,  // with --from, no server may be able to open one
       .run = restore,
+      .details =
+          "With --at and PATH, it returns a subtree to an earlier state. --missing without --at undoes a deletion, and\n"
+          "exits with 2 if the moment of the deletion is ambiguous.\n\n"
+          "With --from, it restores the whole tree, or only the znodes (--znodes-only), or one subtree (--subtree).\n"
+          "With --from and --data-dir, it fills the empty data directory of a stopped server.\n\n"
+          "--from also takes a file from 'etcdctl snapshot save'. The present data is then saved in FILE.pre-restore.",
       .is_offline_with = [](const Arguments& given) { return given.has(kDataDirFlag.name); },
   };
 }

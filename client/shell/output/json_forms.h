@@ -1,4 +1,4 @@
-// How values look as JSON (docs/shell.md, "Output"). Pure.
+// How values look as JSON (docs/shell.md, "JSON and table output"). Pure.
 #pragma once
 
 #include <string>
