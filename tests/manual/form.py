@@ -36,6 +36,7 @@ REMEDIES = {
     "secure-ensemble.md": ["limits", "replace-the-cas", "rebuild-under-new-names"],
     "security.md": ["permissions", "backups-and-the-admin-port", "protected-etcd-keys", "tls-between-servers", "a-first-ensemble-with-tls"],
     "tls.md": ["add-tls-to-a-running-ensemble"],
+    "shell-reference.md": ["global-options"],
     "troubleshooting.md": ["there-is-no-leader", "a-server-does-not-join"],
     "upgrading.md": ["ensembles-from-paddock-init"],
 }

@@ -82,11 +82,11 @@ class OneServer(WaitCase):
         keys.issue("server", "/CN=server")
         keys.issue("client", "/CN=client")
         jaas = self.directory / "server.jaas"
-        jaas.write_text(f'Server {{ {LOGIN_MODULE} required user_ann="secret"; }};\n')
+        jaas.write_text(f'Server {{ {LOGIN_MODULE} required user_ann="secret" user_bob="other"; }};\n')
         server = self.new_server("server", **self.tls_settings(keys, port), **{
             "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
             "enforce.auth.enabled": "true", "enforce.auth.schemes": "sasl"})
-        server.defines["java.security.auth.login.config"] = jaas
+        server.defines |= {"java.security.auth.login.config": jaas, "zookeeper.fips-mode": "false"}  # that mode refuses DIGEST-MD5
         server.start()
         secure, tls = f"127.0.0.1:{port}", ("--ca", str(keys.ca), "--cert", str(keys.store("client")))
         self.environment["PADDOCK_PASSWORD"] = "secret"
