@@ -337,11 +337,10 @@ class Upgrade(JobCase):
 
     def install_on_each(self, programs):
         self.operator.download(programs)
-        replace, health = Job.UPGRADE.blocks()
+        replace, = Job.UPGRADE.blocks()
         for name in self.leader_last():
             self.replay(replace.replace("zk1", name))
-            self.replay(health)
-            self.replay("$ paddock health")  # checks the row of each server, which the page leaves out
+            self.replay("$ paddock health")
             self.check_writer()
         self.assert_servers_run(programs)
 
