@@ -3,11 +3,10 @@
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from shell_case import REPOSITORY, main  # noqa: E402
-from transcripts import COMMAND, TranscriptCase, blocks, steps  # noqa: E402
-
-from manual.pages import code_blocks  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from manual.pages import code_blocks
+from shell_case import REPOSITORY, main
+from transcripts import COMMAND, TranscriptCase, blocks, steps
 
 
 class ServerPages(TranscriptCase):
