@@ -66,3 +66,29 @@ class Job(Enum):
 
     def scripts(self):
         return scripts(self.page, self.heading)
+
+
+# The tasks whose tests do not take their commands through Job, with their pages.
+OTHER_TASKS = {
+    "Protect a resource with fencing tokens": "fencing.md",
+    "Test a Python program with pytest": "python-testing.md",
+    "Run a server for development and tests": "dev-server.md",
+    "Wait until a server is ready": "shell.md",
+    "Copy, compare and export znodes": "shell-copying.md",
+    "Limit a subtree with a quota": "quotas.md",
+    "Roll back an upgrade": "upgrading.md",
+    "Upgrade an ensemble from paddock init": "upgrading-0.6.md",
+    "Roll back to 0.4.0": "upgrading-0.5.md",
+    "Scale an ensemble on Kubernetes": "kubernetes.md",
+    "Enable etcd's authentication": "etcd.md",
+    "Take an etcd snapshot": "etcd.md",
+    "Add an etcd member": "etcd-members.md",
+    "Remove or replace an etcd member": "etcd-members.md",
+    "Migrate from etcd": "migrating-etcd.md",
+    "Go back to etcd": "migrating-etcd.md",
+}
+
+
+def tested_tasks():
+    """Returns {task: the name of its page}."""
+    return {job.task: job.page.name for job in Job} | OTHER_TASKS

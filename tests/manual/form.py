@@ -6,6 +6,7 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from manual.catalog import tested_tasks
 from manual.pages import TOP, code_blocks, prose
 from runner.citations import CPP, headings
 
@@ -63,6 +64,11 @@ class Links(unittest.TestCase):
     def test_the_index_links_to_every_user_page(self):
         self.assertIn("(docs/README.md)", (TOP / "README.md").read_text())
         self.assertEqual([page.name for page in USER_PAGES if f"({page.name})" not in INDEX.read_text()], [])
+
+    def test_the_index_names_each_tested_job_and_links_to_its_page(self):
+        links = re.findall(r"\[([^]]+)\]\(([^)#]+)", INDEX.read_text())
+        self.assertEqual([task for task, page in tested_tasks().items()
+                          if not any(task.lower() in text.lower() and target == page for text, target in links)], [])
 
     def test_every_printed_link_has_a_known_remedy_and_an_existing_anchor(self):
         links = list(printed_links())
