@@ -3,7 +3,7 @@
 FROM debian:12 AS build
 COPY . /paddock
 WORKDIR /paddock
-ENV PADDOCK_TESTS=OFF
+ENV PADDOCK_TESTS=OFF PADDOCK_SITE=OFF
 RUN scripts/package deb
 
 # The packages are unpacked here, because a copy in the image would stay in its layer. In the image, /lib is a symbolic link.

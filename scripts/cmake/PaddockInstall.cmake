@@ -83,6 +83,8 @@ if(TARGET paddock)
   # Messages cite pages of the manual, such as docs/troubleshooting.md. The server's package depends on this one.
   install(FILES "${CMAKE_SOURCE_DIR}/README.md" DESTINATION "${CMAKE_INSTALL_DATADIR}/doc/paddock" COMPONENT shell)
   install(DIRECTORY "${CMAKE_SOURCE_DIR}/docs" DESTINATION "${CMAKE_INSTALL_DATADIR}/doc/paddock" COMPONENT shell)
+  # It exists only after scripts/site, which no build runs.
+  install(DIRECTORY "${CMAKE_BINARY_DIR}/site" DESTINATION "${CMAKE_INSTALL_DATADIR}/doc/paddock" COMPONENT shell OPTIONAL)
 endif()
 
 foreach(package server/paddockd shell/paddock)

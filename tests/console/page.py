@@ -7,9 +7,7 @@ that would like to be more than text, by the keyboard alone, on a phone, and for
 Ends with 77 if there is no Chromium (scripts/install-dependencies test). --pictures: leaves one of each view there.
 """
 import json
-import os
 import re
-import shutil
 import subprocess
 import sys
 import threading
@@ -21,6 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from busy import Busy
 from harness import cases
 from harness.admin import AdminCase
+from harness.browser import open_browser, why_skipped
 from harness.discovery import instance, resolve
 from harness.dynamic import DynamicEnsemble
 from harness.ensemble import Ensemble
@@ -32,7 +31,6 @@ from harness.servers import free_port
 from kazoo.security import make_digest_acl
 
 try:
-    from selenium import webdriver
     from selenium.common.exceptions import (
         JavascriptException,
         StaleElementReferenceException,
@@ -42,30 +40,11 @@ try:
     from selenium.webdriver.common.keys import Keys
     from selenium.webdriver.support.ui import WebDriverWait
 except ImportError:
-    webdriver = None
+    pass  # why_skipped() reports it
 
 AXE = "4.10.2"
 MANY = 300_000
 PHONE, DESK = 360, 1440
-FLAGS = ("--headless=new", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-         "--disable-component-update", "--disable-sync", "--hide-scrollbars", "--lang=en-US")
-
-
-def why_skipped():
-    if webdriver is None:
-        return "python3-selenium is missing"
-    missing = [program for program in ("chromium", "chromedriver") if not shutil.which(program)]
-    return f"{missing[0]} is missing" if missing else None
-
-
-def open_browser(directory):
-    options = webdriver.ChromeOptions()
-    options.binary_location = shutil.which("chromium")
-    for flag in (*FLAGS, f"--user-data-dir={directory}", *(["--no-sandbox"] if os.geteuid() == 0 else [])):
-        options.add_argument(flag)
-    options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    service = webdriver.chrome.service.Service(shutil.which("chromedriver"))
-    return webdriver.Chrome(options=options, service=service)
 
 
 class Page(AdminCase):

@@ -4,6 +4,7 @@ import os
 import shutil
 import socket
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -113,6 +114,12 @@ class InstallDependencies(ScriptCase):
         self.assertRegex(call, r"download libboost1\.81-dev$")
         self.assertTrue((self.root / "build/boost/include/boost/version.hpp").exists())
         self.assertEqual(self.install(boost=74), ("", []))
+
+    def test_the_site_gets_its_own_packages_and_nothing_for_the_build(self):
+        _, [call] = self.install("site", boost=74, MISSING="furo")
+        self.assertRegex(call, r"^install .*-qq furo$")
+        self.assertEqual(self.install("site", MISSING="cmake"), ("", []))
+        self.assertNotIn("furo", str(self.install(boost=81, MISSING="furo")))
 
     def test_an_installed_boost_that_is_new_enough_is_used(self):
         _, [call] = self.install(boost=88, OFFERED="83 88")
@@ -310,6 +317,14 @@ class Python(ScriptCase):
         self.assertEqual(chosen(CONDA_PREFIX=str(self.root), PADDOCK_PYTHON="named"), "named")
         self.program("system", "exit 1")  # too old
         self.assertEqual(chosen(), "python3")
+
+
+class Site(ScriptCase):
+    def test_missing_tools_are_named_with_a_way_out(self):
+        self.program("bare-python", f'exec {sys.executable} -S "$@"')
+        done = self.run_script(TOP / "scripts/site", self.root / "site", PADDOCK_APT="OFF", PADDOCK_PYTHON="bare-python")
+        self.assertEqual(done.returncode, 69)
+        self.assertRegex(done.stdout, r"(?s)missing tools:.* sphinx myst_parser furo breathe\..*install-dependencies site.*conda create")
 
 
 class Package(ScriptCase):

@@ -27,10 +27,11 @@ class Archive(unittest.TestCase):
     def test_it_resolves_all_symbols_without_a_newer_glibc_or_the_machines_libstdcxx(self):
         (self.build / "packages").mkdir(exist_ok=True)
         (self.build / "packages/paddock-0.1.0-linux-x86_64.tar.gz").touch()  # the script must replace an earlier release's archive
-        output(TOP / "scripts/package", "tar", env=os.environ | {"PADDOCK_BUILD": str(self.build)})
+        output(TOP / "scripts/package", "tar", env=os.environ | {"PADDOCK_BUILD": str(self.build), "PADDOCK_SITE": "OFF"})
         [archive] = (self.build / "packages").glob("*.tar.gz")
         root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         output("tar", "-xzf", archive, "-C", root, "--strip-components=1")
+        self.assertEqual([(root / name).exists() for name in ("docs/README.md", "site")], [True, False])
         programs = [root / "bin/paddockd", root / "bin/paddock"]
         [library] = root.glob("sdk/**/libpaddock.so")
         too_new = [f"{file.name}: {symbol}@GLIBC_2.{minor}" for file in [*programs, *root.glob("lib/**/*.so*"), library]

@@ -5,6 +5,8 @@ endif()
 
 paddock_add_test(NAME manual_form COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/form.py")
 set_tests_properties(manual_form PROPERTIES LABELS unit TIMEOUT 300)
+paddock_add_test(NAME manual_site COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/website.py")
+set_tests_properties(manual_site PROPERTIES TIMEOUT 900)
 
 if(TARGET paddockd AND TARGET paddock AND NOT PADDOCK_SANITIZE)
   set(readme "${CMAKE_CURRENT_SOURCE_DIR}/readme.py" $<TARGET_FILE:paddockd> --build "${CMAKE_BINARY_DIR}")

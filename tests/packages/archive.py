@@ -27,7 +27,7 @@ class Unpacked(cases.ServerCase):
         home.mkdir()
         subprocess.run(["tar", "-xzf", archive, "-C", home, "--strip-components=1"], check=True)
         for name in ("docs/troubleshooting.md", "docs/etcd.md", "conf/monitoring/alerts.yml", "conf/monitoring/dashboard.json",
-                     "sdk/include/paddock/paddock.h"):
+                     "sdk/include/paddock/paddock.h", "site/index.html", "site/licenses.txt", "site/_static/search-data.js"):
             self.assertTrue((home / name).is_file(), name)
         sample = (home / "conf" / "zoo_sample.cfg").read_text()
         (home / "conf" / "zoo.cfg").write_text(sample.replace("/var/lib/paddock", "/tmp/data"))

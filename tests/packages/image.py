@@ -47,7 +47,7 @@ class Image(cases.ServerCase):
         cls.machine = Machine(cls.home / "root")
         cls.addClassCleanup(cls.machine.remove)
         subprocess.run([REPOSITORY / "scripts" / "package", "deb"], check=True, stdout=subprocess.DEVNULL,
-                       env=os.environ | {"PADDOCK_BUILD": str(cases.options.build)})
+                       env=os.environ | {"PADDOCK_BUILD": str(cases.options.build), "PADDOCK_SITE": "OFF"})
         cls.variables, cls.settings = {}, {}
         building, last = stages()
         (cls.home / "paddock").mkdir()

@@ -1,0 +1,75 @@
+"""Runs Sphinx for scripts/site, and makes its output independent of this machine: build.py DIRECTORY
+
+The site replaces DIRECTORY only when it is complete, so a failed build leaves the earlier site.
+"""
+import importlib.metadata
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+DOCS = HERE.parents[1] / "docs"
+SEARCH_DATA = "_static/search-data.js"
+# What the site contains of other projects: their names for pip and for dpkg, and the files.
+BUNDLED = (("furo", "furo", "the page layout, its icons and _static/styles"),
+           ("Sphinx", "python3-sphinx", "the word stemmer in _static/language_data.js"),
+           ("Pygments", "python3-pygments", "the colors in _static/pygments.css"))
+
+
+def license_text(distribution: str, debian_package: str) -> str:
+    for file in importlib.metadata.files(distribution) or ():
+        if file.name.startswith("LICENSE") and file.parts[0].endswith("-info") and Path(str(file.locate())).is_file():
+            return file.read_text()
+    for path in (Path("/usr/share/doc", debian_package, "copyright"), *Path("/usr/share/licenses", debian_package).glob("LICENSE*")):
+        if path.is_file():
+            return path.read_text(encoding="utf-8")
+    sys.exit(f"scripts/site: the license of {distribution} is not installed, and the site must contain it. "
+             f"Reinstall {debian_package} with its documentation, or install {distribution} with pip.")
+
+
+def make_self_contained(site: Path) -> None:
+    # The pages load none of the scripts of Sphinx and Furo; templates/page.html gives the reason.
+    used = {"language_data.js", "pygments.css", "furo.css", "furo-extensions.css", Path(SEARCH_DATA).name,
+            *(path.name for path in (HERE / "static").iterdir())}
+    for path in list((site / "_static").rglob("*")):
+        if not path.is_dir() and path.name not in used:
+            path.unlink()
+    for name in ("searchindex.js", ".buildinfo"):
+        (site / name).unlink(missing_ok=True)
+    for path in sorted(site.rglob("*"), reverse=True):
+        if path.is_dir() and not any(path.iterdir()):
+            path.rmdir()
+    # Debian's Furo imports normalize.css from the machine's web server. static/site.css has the rules that matter.
+    theme = site / "_static/styles/furo.css"
+    theme.write_text(re.sub(r"@import [^;]*;|/\*# sourceMappingURL.*?\*/", "", theme.read_text(encoding="utf-8")), encoding="utf-8")
+    shutil.copyfile(site / "README.html", site / "index.html")
+    licenses = [f"==== Paddock\n\n{(DOCS.parent / 'LICENSE').read_text(encoding='utf-8')}"]
+    licenses += [f"==== {name}: {part}\n\n{license_text(name, package)}" for name, package, part in BUNDLED]
+    (site / "licenses.txt").write_text("\n\n".join(licenses), encoding="utf-8")
+
+
+def main(target: Path) -> None:
+    if target.exists() and not (target / SEARCH_DATA).is_file() and (not target.is_dir() or any(target.iterdir())):
+        sys.exit(f"scripts/site: {target} exists and is not a site. Name a new or empty directory.")
+    try:
+        target.parent.mkdir(parents=True, exist_ok=True)
+        temporary = tempfile.TemporaryDirectory(prefix=".site-", dir=target.parent)
+    except OSError as error:
+        sys.exit(f"scripts/site: cannot write in {target.parent}: {error.strerror}. Name another directory.")
+    with temporary as work:
+        site = Path(work, "site")
+        sphinx = [sys.executable, "-B", "-m", "sphinx", "-q", "-W", "--keep-going", "-c", str(HERE), "-d", f"{work}/doctrees"]
+        if subprocess.run([*sphinx, str(DOCS), str(site)], check=False).returncode != 0:
+            sys.exit("scripts/site: the site was not written. Correct what the messages above name, and run it again.")
+        make_self_contained(site)
+        if target.exists():
+            target.rename(Path(work, "earlier"))
+        site.rename(target)
+    print(f"the site is in {target / 'index.html'}")
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]).resolve())
