@@ -47,7 +47,7 @@ def take_screenshots(programs: Path, profile: Path, output: Path) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/screenshots", description="Retakes the manual's screenshots of the web console.")
-    parser.add_argument("--minutes", type=float, default=62, help="how long the load runs first; the charts show an hour (default: 62)")
+    parser.add_argument("--minutes", type=float, default=60, help="how long the load runs first; the charts show an hour (default: 60)")
     parser.add_argument("--output", type=Path, default=TOP / "docs/images", metavar="DIRECTORY", help="default: docs/images")
     options = parser.parse_args()
     if subprocess.check_output(["ip", "-o", "address"]):  # a new network namespace has none
