@@ -52,7 +52,7 @@ inline namespace v1 {
 
 // --- Results
 
-// Later releases may add values.
+// Why a call failed. Later releases may add values.
 enum class Errc {
   ok,
   timeout,          // a server showed another holder of the lock, and the timeout passed
@@ -74,6 +74,7 @@ enum class Errc {
   not_released,     // the work ran under the lock, but the server refuses to delete the lock's node
 };
 
+// A failure as an exception. what() is the message.
 class Error : public std::runtime_error {
  public:
   Error(Errc code, const std::string& message) : runtime_error(message), code_(code) {}
@@ -94,8 +95,11 @@ class Expected<void> {
   Expected() = default;
   Expected(const Error& error) : code_(error.code()), message_(error.what()) {}
 
+  // True on success.
   explicit operator bool() const { return code_ == Errc::ok; }
+  // Errc::ok on success.
   Errc code() const { return code_; }
+  // Empty on success.
   const std::string& message() const { return message_; }
   // Throws the Error, if there is one.
   void value() const {
@@ -110,19 +114,23 @@ class Expected<void> {
 class LockScope;
 class Registration;
 
+// The result of a call that returns a value: that value, or an error code with a message.
 template <class T>
 class [[nodiscard]] Expected {
  public:
   Expected(T value) : value_(std::move(value)) {}
   Expected(const Error& error) : status_(error) {}
 
+  // True on success.
   explicit operator bool() const& { return value_.has_value(); }
   // `if (zk.join(...))` would leave the group before the body runs. Keep the result in a variable.
   explicit operator bool() const&& requires std::is_same_v<T, Registration>
   = delete;
+  // Errc::ok on success.
   Errc code() const { return status_.code(); }
+  // Empty on success.
   const std::string& message() const { return status_.message(); }
-  // These throw the Error, if there is one.
+  // These return the value, or throw the Error if there is one.
   const T& value() const& { return status_.value(), *value_; }
   T& value() & { return status_.value(), *value_; }
   [[nodiscard]] T value() && { return std::move(value()); }
@@ -236,6 +244,7 @@ class ScopedWork : public std::function<void(const LockScope&)> {
 
 // --- Data
 
+// The data of a node, with the version that a conditional write needs.
 struct Node {
   std::string data;
   std::int32_t version = 0;  // 0 when the node is created; each write adds 1
@@ -310,6 +319,7 @@ enum class LockLayout {
   both,  // excludes the holders of either library; has no semaphores, and kazoo's layout for groups
 };
 
+// The severity of a message for ConnectOptions::log.
 enum class LogLevel { info, warning };
 
 // PEM, PKCS12 or JKS files. Renewed files are read at the next connection to a server. If they are unusable,
@@ -323,6 +333,7 @@ struct TlsFiles {
   bool verify_host = true;  // a server's certificate must name the host in the connect string
 };
 
+// A user name and its secret, for ConnectOptions::login.
 struct UserLogin {
   // `digest` is ZooKeeper's ACL scheme, which sends the password in clear text. `sasl` is DIGEST-MD5.
   enum class Method { digest, sasl, kerberos };
@@ -331,6 +342,7 @@ struct UserLogin {
   std::string secret = {};  // the password; kerberos: the path of the principal's keytab
 };
 
+// The settings of connect(). All are optional.
 struct ConnectOptions {
   // How long the locks of a crashed process stay taken. The servers may choose another value. With less than
   // 30 s, a server that hangs can cost a lock.
@@ -366,10 +378,14 @@ struct ConnectionStatus {
 };
 std::string to_string(ConnectionStatus::State state);  // the enumerator's name
 
+// A client of an ensemble, from connect() or connect_profile(). It has one session at a time, which all its
+// locks and memberships share. It can be moved but not copied.
 class Connection {
  public:
   Connection(Connection&&) noexcept = default;
+  // Closes this Connection before it takes over `other`.
   Connection& operator=(Connection&& other) noexcept;
+  // Calls close().
   ~Connection() { close(); }
 
   // Waits for the lock, runs `work`, and releases the lock. Success means that the lock was held throughout.
@@ -539,6 +555,7 @@ class LockScope : public Connection {
   // Fires for the same reasons, but can lag behind is_lost(). Use it to interrupt waits. No other callback
   // can delay it. The lock is released only after the token's std::stop_callbacks have returned.
   std::stop_token lost() const;
+  // This holder's fencing token. Send it with each write to a resource that the lock protects; see Fence.
   Fence fence() const;
 
   // A scope whose calls and is_lost() belong to both locks, for locks that are not nested. Its lost() and

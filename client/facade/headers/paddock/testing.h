@@ -32,6 +32,7 @@ namespace paddock {
 inline namespace v1 {
 namespace testing {
 
+// The settings of a Server. All are optional.
 struct ServerOptions {
   // The path of paddockd. If it is empty, the variable PADDOCKD applies, then the paddockd that was installed
   // or built with this library, and then PATH.
@@ -40,6 +41,7 @@ struct ServerOptions {
   std::vector<std::string> settings = {};
 };
 
+// A standalone paddockd that runs for as long as this object exists.
 class Server {
  public:
   // Returns when the server accepts sessions. It grants session timeouts from 200 ms to 10 minutes.
