@@ -25,7 +25,7 @@ jobs:
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
       - if: startsWith(github.ref, 'refs/tags/')
-        run: scripts/package
+        run: PADDOCK_SITE=ON scripts/package
       - if: startsWith(github.ref, 'refs/tags/')
         uses: actions/upload-artifact@v4
         with:

@@ -326,6 +326,13 @@ class Site(ScriptCase):
         self.assertEqual(done.returncode, 69)
         self.assertRegex(done.stdout, r"(?s)missing tools:.* sphinx myst_parser furo breathe\..*install-dependencies site.*conda create")
 
+    def test_a_machine_without_python_gets_the_packages_too(self):
+        self.program("id", "echo 0")
+        self.program("dpkg-query", "false")
+        self.program("apt-get", "true")
+        done = self.run_script(TOP / "scripts/site", self.root / "site", PADDOCK_PYTHON="absent-python")
+        self.assertRegex(done.stdout, r"(?s)installing: .* python3-sphinx.*missing tools:.* python3\.")
+
 
 class Package(ScriptCase):
     def test_a_build_that_lacks_a_feature_is_not_packaged(self):
@@ -334,6 +341,20 @@ class Package(ScriptCase):
         done = self.run_script(TOP / "scripts/package", PADDOCK_BUILD=str(self.root))
         self.assertEqual(done.returncode, 1)
         self.assertIn("packages must have every feature", done.stdout)
+
+    def test_a_site_that_cannot_be_built_is_a_warning_unless_it_is_required(self):
+        for name in ("paddockd", "paddock", "cpack"):
+            self.program(name, "true")
+        for name, command in (("install-dependencies", "true"), ("site", "false")):
+            self.write(f"scripts/{name}", f"#!/bin/sh\n{command}\n").chmod(0o755)
+        script = self.write("scripts/package", (TOP / "scripts/package").read_text())
+        self.write("CPackConfig.cmake", "")
+        for setting, code, message in (("", 0, "warning: the packages lack the manual's site"), ("ON", 1, "PADDOCK_SITE=OFF makes"),
+                                       ("OFF", 0, "left out, because PADDOCK_SITE is OFF")):
+            earlier = self.write("site/index.html", "")
+            done = self.run_script("bash", script, "deb", PADDOCK_BUILD=str(self.root), PADDOCK_SITE=setting)
+            self.assertEqual((done.returncode, earlier.exists()), (code, False), done.stdout)
+            self.assertIn(message, done.stdout)
 
 
 if __name__ == "__main__":

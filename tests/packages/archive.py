@@ -21,13 +21,13 @@ class Unpacked(cases.ServerCase):
         machine = Machine(self.directory / "machine", cases.options.release)
         self.addCleanup(machine.remove)
         subprocess.run([REPOSITORY / "scripts" / "package", "tar"], check=True, stdout=subprocess.DEVNULL,
-                       env=os.environ | {"PADDOCK_BUILD": str(cases.options.build)})
+                       env=os.environ | {"PADDOCK_BUILD": str(cases.options.build), "PADDOCK_SITE": "OFF"})
         [archive] = (cases.options.build / "packages").glob("*.tar.gz")
         home = machine.root / "tmp" / "my programs"
         home.mkdir()
         subprocess.run(["tar", "-xzf", archive, "-C", home, "--strip-components=1"], check=True)
         for name in ("docs/troubleshooting.md", "docs/etcd.md", "conf/monitoring/alerts.yml", "conf/monitoring/dashboard.json",
-                     "sdk/include/paddock/paddock.h", "site/index.html", "site/licenses.txt", "site/_static/search-data.js"):
+                     "sdk/include/paddock/paddock.h"):
             self.assertTrue((home / name).is_file(), name)
         sample = (home / "conf" / "zoo_sample.cfg").read_text()
         (home / "conf" / "zoo.cfg").write_text(sample.replace("/var/lib/paddock", "/tmp/data"))

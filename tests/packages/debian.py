@@ -27,7 +27,7 @@ echo "$*" >> /systemctl.log
 
 def make_packages(revision, target):
     subprocess.run([REPOSITORY / "scripts" / "package", "deb"], check=True, stdout=subprocess.DEVNULL,
-                   env=os.environ | {"PADDOCK_REVISION": str(revision), "PADDOCK_BUILD": str(cases.options.build)})
+                   env=os.environ | {"PADDOCK_REVISION": str(revision), "PADDOCK_BUILD": str(cases.options.build), "PADDOCK_SITE": "OFF"})
     for package in (cases.options.build / "packages").glob("*.deb"):
         shutil.copy(package, target)
 
@@ -76,8 +76,7 @@ class Installed(cases.ServerCase):
         self.assertEqual(self.machine.run("/usr/share/paddock/bin/zkCli.sh", "-server", "localhost:2181", "get", "/tour"), "hello world\n")
         self.assertIn("etcd Version: 3.7", self.machine.run("/usr/libexec/paddock/etcd", "--version"))
         self.assertIn("standalone", self.machine.run("paddock", "health"))
-        for name in ("doc/paddock/docs/troubleshooting.md", "doc/paddock/site/index.html",
-                     "paddock/monitoring/alerts.yml", "paddock/monitoring/dashboard.json"):
+        for name in ("doc/paddock/docs/troubleshooting.md", "paddock/monitoring/alerts.yml", "paddock/monitoring/dashboard.json"):
             self.assertIn(f"/usr/share/{name}", self.machine.run("dpkg", "--listfiles", "paddock", "paddockd").split())
         with open(self.root / "etc/paddock/zoo.cfg", "a") as config:
             config.write("# mine\n")

@@ -38,6 +38,10 @@ class Installed:
     def run_suite(self, program, *arguments):
         run(sys.executable, TESTS / program, self.bin / "paddockd", "--directory", self.directory, *arguments)
 
+    def check_site(self, directory):
+        for name in ("index.html", "licenses.txt", "_static/search-data.js"):
+            self.assertTrue((directory / name).is_file(), name)
+
     def test_it_is_the_packaged_version(self):
         installed, packaged = (subprocess.check_output([path, "--version"]) for path in (self.bin / "paddockd", cases.options.server))
         self.assertEqual(installed, packaged)
@@ -68,12 +72,18 @@ class Debian(Installed, cases.ServerCase):
             (cls.home / name).chmod(0o755)
         return cls.home
 
+    def test_it_has_the_manuals_site(self):
+        self.check_site(self.home / "debian/usr/share/doc/paddock/site")
+
 
 class Archive(Installed, cases.ServerCase):
     @classmethod
     def install(cls):
         run("tar", "-xzf", *packages("*.tar.gz"), "-C", cls.home, "--strip-components=1")
         return cls.home / "bin"
+
+    def test_it_has_the_manuals_site(self):
+        self.check_site(self.home / "site")
 
     def test_the_shell_prints_its_transcripts(self):
         self.run_suite("shell/transcripts.py", "--shell", self.bin / "paddock")
