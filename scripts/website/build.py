@@ -1,8 +1,9 @@
 """Runs Sphinx for scripts/site, and makes its output independent of this machine: build.py DIRECTORY
 
-The site replaces DIRECTORY only when it is complete, so a failed build leaves the earlier site.
+The site is copied to DIRECTORY only when it is complete, so a failed build leaves the earlier site.
 """
 import importlib.metadata
+import os
 import re
 import shutil
 import subprocess
@@ -12,7 +13,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 DOCS = HERE.parents[1] / "docs"
-SEARCH_DATA = "_static/search-data.js"
+MANIFEST = ".site-files"
 # What the site contains of other projects: their names for pip and for dpkg, and the files.
 BUNDLED = (("furo", "furo", "the page layout, its icons and _static/styles"),
            ("Sphinx", "python3-sphinx", "the word stemmer in _static/language_data.js"),
@@ -32,7 +33,7 @@ def license_text(distribution: str, debian_package: str) -> str:
 
 def make_self_contained(site: Path) -> None:
     # The pages load none of the scripts of Sphinx and Furo; templates/page.html gives the reason.
-    used = {"language_data.js", "pygments.css", "furo.css", "furo-extensions.css", Path(SEARCH_DATA).name,
+    used = {"language_data.js", "pygments.css", "furo.css", "furo-extensions.css", "search-data.js",
             *(path.name for path in (HERE / "static").iterdir())}
     for path in list((site / "_static").rglob("*")):
         if not path.is_dir() and path.name not in used:
@@ -51,25 +52,41 @@ def make_self_contained(site: Path) -> None:
     (site / "licenses.txt").write_text("\n\n".join(licenses), encoding="utf-8")
 
 
+def files_of(directory: Path) -> list[str]:
+    return sorted(str(path.relative_to(directory)) for path in directory.rglob("*") if path.is_file())
+
+
+def install(site: Path, target: Path) -> None:
+    """Replaces the files of an earlier site. Others stay, such as a web server's settings or a git repository."""
+    manifest = target / MANIFEST
+    if manifest.exists():
+        for name in set(manifest.read_text(encoding="utf-8").splitlines()).intersection(files_of(target)):
+            (target / name).unlink()
+    # The list comes first, so that the next run accepts the directory after an interrupted copy.
+    manifest.write_text("".join(f"{name}\n" for name in files_of(site)), encoding="utf-8")
+    for name in files_of(site):
+        (target / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(site / name, target / name)
+
+
 def main(target: Path) -> None:
-    if target.exists() and not (target / SEARCH_DATA).is_file() and (not target.is_dir() or any(target.iterdir())):
+    if target.exists() and not (target / MANIFEST).is_file() and (not target.is_dir() or any(target.iterdir())):
         sys.exit(f"scripts/site: {target} exists and is not a site. Name a new or empty directory.")
-    try:
-        target.parent.mkdir(parents=True, exist_ok=True)
-        temporary = tempfile.TemporaryDirectory(prefix=".site-", dir=target.parent)
-    except OSError as error:
-        sys.exit(f"scripts/site: cannot write in {target.parent}: {error.strerror}. Name another directory.")
-    with temporary as work:
+    target.mkdir(parents=True, exist_ok=True)
+    if not os.access(target, os.W_OK):
+        sys.exit(f"scripts/site: cannot write in {target}. Name another directory.")
+    with tempfile.TemporaryDirectory() as work:
         site = Path(work, "site")
         sphinx = [sys.executable, "-B", "-m", "sphinx", "-q", "-W", "--keep-going", "-c", str(HERE), "-d", f"{work}/doctrees"]
         if subprocess.run([*sphinx, str(DOCS), str(site)], check=False).returncode != 0:
             sys.exit("scripts/site: the site was not written. Correct what the messages above name, and run it again.")
         make_self_contained(site)
-        if target.exists():
-            target.rename(Path(work, "earlier"))
-        site.rename(target)
+        install(site, target)
     print(f"the site is in {target / 'index.html'}")
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]).resolve())
+    try:
+        main(Path(sys.argv[1]).resolve())
+    except OSError as error:
+        sys.exit(f"scripts/site: {error}. Correct that, or name another directory.")

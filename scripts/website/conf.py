@@ -1,10 +1,12 @@
 """Sphinx's settings for scripts/site. They work with Sphinx 5.3 and 8.1, as Debian 12 and 13 have them."""
 import re
 import sys
+import warnings
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TOP / "scripts/website"), str(TOP / "client/python")]
+warnings.filterwarnings("ignore", module="breathe")  # Debian 13's Breathe uses deprecated calls of its Sphinx
 
 project = "Paddock"
 release = re.findall(r"project\(paddock VERSION (\S+)", (TOP / "CMakeLists.txt").read_text(encoding="utf-8"))[0]
