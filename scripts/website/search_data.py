@@ -50,14 +50,17 @@ def entries(page: str, document: Any, labels: dict[str, str]) -> list[dict[str, 
     for node in document.findall(is_entry):
         if isinstance(node, nodes.section):
             heading, anchor, parts = node[0].astext(), "" if node.parent is document else f"#{node['ids'][0]}", node[1:]
+            defines = defined_names(node) if page in TABLES_OF_NAMES else []
         else:
             names = [name.astext() for signature in node[:-1] for name in signature.findall(lambda part: part.tagname == "desc_name")]
             heading, anchor, parts = ", ".join(dict.fromkeys(names)), "".join(f"#{name}" for name in node[0]["ids"][:1]), node[-1:]
+            # Qualified, so that a call such as `lock` does not count as the definition of that word.
+            defines = [name.lower() for name in (*node[0]["ids"][:1], *(f"paddock.{name}" for name in names if "_" in name))]
         text = " ".join(" ".join(own_text(part) for part in parts if not is_entry(part)).split())
         address = f"{page}.html{anchor}"
         if text or address in labels:
             found.append({"address": address, "title": title, "heading": heading, "label": labels.get(address, ""), "text": text,
-                          "defines": defined_names(node) if page in TABLES_OF_NAMES else [], "weight": weight})
+                          "defines": defines, "weight": weight})
     return found
 
 

@@ -10,6 +10,7 @@ import importlib
 import inspect
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -17,7 +18,8 @@ import unittest
 from pathlib import Path
 from urllib.parse import quote, unquote, urlsplit
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1]), str(Path(__file__).resolve().parents[2] / "client/python")]
+sys.path[:0] = [str(Path(__file__).resolve().parents[2] / name) for name in ("tests", "client/python", "scripts/website")]
+from build import MANIFEST, files_of, install
 from harness.browser import open_browser, why_skipped
 from manual.catalog import tested_tasks
 from manual.pages import TOP, code_blocks
@@ -34,6 +36,11 @@ OTHER_WORDS = {
     "no leader": "troubleshooting", "disk full": "troubleshooting", "helm": "kubernetes", "rollback": "upgrading",
     "maxClientCnxns": "configuration", "autopurge.snapRet": "configuration", "wait-ready": "shell-reference", "isro": "four-letter-words",
     "event=slow_sync": "log-events", "combined_with": "cpp-reference", "LockTimeout": "python-reference",
+    "upgrade to 0.6": "upgrading-0.6",
+}
+IDENTIFIERS = {
+    "slow_sync": "log-events", "paddock.followerCommit": "configuration", "followerCommit": "configuration", "with_lock": "cpp-reference",
+    "paddock.connect()": "python-reference",
 }
 site = browser = None
 
@@ -125,6 +132,16 @@ class Files(unittest.TestCase):
         self.assertEqual((refused.returncode, os.listdir(other)), (1, ["notes.txt"]))
         self.assertIn("Name a new or empty directory", refused.stdout)
 
+    def test_a_second_run_replaces_only_the_files_of_the_first(self):
+        work = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        target = shutil.copytree(site, work / "target")
+        for name in ("target/.git/HEAD", "target/_static/mine.css", "next/index.html"):
+            (work / name).parent.mkdir(exist_ok=True)
+            (work / name).write_text(name)
+        install(work / "next", target)
+        self.assertEqual(files_of(target), [".git/HEAD", MANIFEST, "_static/mine.css", "index.html"])
+        self.assertEqual((target / "index.html").read_text(), "next/index.html")
+
 
 class References(unittest.TestCase):
     def test_every_public_python_name_has_its_docstring(self):
@@ -192,6 +209,9 @@ class InTheBrowser(unittest.TestCase):
 
     def test_the_search_finds_tasks_in_other_words_and_names_from_the_references(self):
         self.assertEqual(self.not_among_the_first(3, OTHER_WORDS), {})
+
+    def test_the_search_finds_the_definition_of_an_identifier_first(self):
+        self.assertEqual(self.not_among_the_first(1, IDENTIFIERS), {})
 
     def test_the_sidebars_search_leads_from_any_page_to_the_section(self):
         self.open("internals/tour.html")

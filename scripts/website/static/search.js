@@ -16,14 +16,15 @@ IGNORED.delete('not');
 // Words that the stemmer does not join with the manual's term.
 const SYNONYMS = new Map(Object.entries({
   added: 'add', adding: 'add', admin: 'administrator', cert: 'certificate', certs: 'certificate', cluster: 'ensemble', config: 'configuration',
-  k8s: 'kubernetes', lost: 'loss', recover: 'recovery', ssl: 'tls',
+  decommission: 'remove', k8s: 'kubernetes', lost: 'loss', recover: 'recovery', rotate: 'renew', rotation: 'renew', ssl: 'tls',
 }));
 
 const stemmer = new Stemmer();
 const stems = new Map();
 
+// Release 0.6.0 is also found as 0.6.
 function stem(word) {
-  if (!stems.has(word)) stems.set(word, stemmer.stemWord(SYNONYMS.get(word) ?? word));
+  if (!stems.has(word)) stems.set(word, stemmer.stemWord(SYNONYMS.get(word) ?? word.replace(/^(\d+\.\d+)\.0$/, '$1')));
   return stems.get(word);
 }
 
@@ -66,13 +67,17 @@ function search(query) {
     }
   }
   const phrase = query.trim().toLowerCase();
+  // Whoever types an identifier, such as slow_sync or followerCommit, wants its definition. A plain word may also name a task.
+  const name = phrase.replace(/^event=|\(\)$/g, '');
+  const isIdentifier = /[_.]|[a-z][A-Z]/.test(query);
+  const defines = (defined) => defined === name || (isIdentifier && defined.endsWith(`.${name}`));
   const found = sections.filter((section) => section.matches > 0 && section.matches >= terms.length / 2);
   for (const section of found) {
     section.score *= section.weight * (section.matches / terms.length) ** 2;
     if (`${section.heading}\n${section.label}\n${section.text}`.toLowerCase().includes(phrase)) section.score *= 1.5;
     // A section that has moved leaves its heading behind, but the index names only the new one.
     if (terms.every((term) => section.names[1].includes(term))) section.score *= 1.5;
-    if (section.defines.includes(phrase.replace(/^event=/, ''))) section.score *= 3;
+    if (section.defines.some(defines)) section.score *= isIdentifier ? 20 : 3;
   }
   return [found.sort((a, b) => b.score - a.score), matched];
 }
