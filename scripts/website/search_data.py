@@ -30,9 +30,9 @@ def own_text(node: Any) -> str:
 
 
 def defined_names(node: Any) -> list[str]:
-    """Returns the keys, metrics and events that begin a row in the section's own tables."""
+    """Returns the keys, metrics and events that begin a row in the section's own tables, without their labels and fields."""
     rows = [row for child in node.children if isinstance(child, nodes.table) for row in child.findall(nodes.row)]
-    return [name.astext().lower() for row in rows for name in row[0].findall(nodes.literal)]
+    return [re.split(r"[ {]", name.astext().lower())[0] for row in rows for name in row[0].findall(nodes.literal)]
 
 
 def index_labels(index: Any) -> dict[str, str]:

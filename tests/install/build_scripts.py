@@ -346,7 +346,7 @@ class Package(ScriptCase):
         for name in ("paddockd", "paddock", "cpack"):
             self.program(name, "true")
         for name, command in (("install-dependencies", "true"), ("site", "false")):
-            self.write(f"scripts/{name}", f"#!/bin/sh\n{command}\n").chmod(0o755)
+            self.write(Path("scripts", name), f"#!/bin/sh\n{command}\n").chmod(0o755)
         script = self.write("scripts/package", (TOP / "scripts/package").read_text())
         self.write("CPackConfig.cmake", "")
         for setting, code, message in (("", 0, "warning: the packages lack the manual's site"), ("ON", 1, "PADDOCK_SITE=OFF makes"),

@@ -19,7 +19,6 @@ from pathlib import Path
 from urllib.parse import quote, unquote, urlsplit
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[2] / name) for name in ("tests", "client/python", "scripts/website")]
-from build import MANIFEST, files_of, install
 from harness.browser import open_browser, why_skipped
 from manual.catalog import tested_tasks
 from manual.pages import TOP, code_blocks
@@ -40,7 +39,7 @@ OTHER_WORDS = {
 }
 IDENTIFIERS = {
     "slow_sync": "log-events", "paddock.followerCommit": "configuration", "followerCommit": "configuration", "with_lock": "cpp-reference",
-    "paddock.connect()": "python-reference",
+    "paddock.connect()": "python-reference", "paddock_slow_requests_total": "metrics",
 }
 site = browser = None
 
@@ -138,8 +137,9 @@ class Files(unittest.TestCase):
         for name in ("target/.git/HEAD", "target/_static/mine.css", "next/index.html"):
             (work / name).parent.mkdir(exist_ok=True)
             (work / name).write_text(name)
-        install(work / "next", target)
-        self.assertEqual(files_of(target), [".git/HEAD", MANIFEST, "_static/mine.css", "index.html"])
+        builder = importlib.import_module("build")
+        builder.install(work / "next", target)
+        self.assertEqual(builder.files_of(target), [".git/HEAD", builder.MANIFEST, "_static/mine.css", "index.html"])
         self.assertEqual((target / "index.html").read_text(), "next/index.html")
 
 

@@ -68,9 +68,9 @@ function search(query) {
   }
   const phrase = query.trim().toLowerCase();
   // Whoever types an identifier, such as slow_sync or followerCommit, wants its definition. A plain word may also name a task.
-  const name = phrase.replace(/^event=|\(\)$/g, '');
-  const isIdentifier = /[_.]|[a-z][A-Z]/.test(query);
-  const defines = (defined) => defined === name || (isIdentifier && defined.endsWith(`.${name}`));
+  const name = phrase.replace(/\(\)$/, '');
+  const isIdentifier = /[_.=]|[a-z][A-Z]/.test(query);
+  const defines = (defined) => defined === name || (isIdentifier && (defined.endsWith(`.${name}`) || defined === `event=${name}`));
   const found = sections.filter((section) => section.matches > 0 && section.matches >= terms.length / 2);
   for (const section of found) {
     section.score *= section.weight * (section.matches / terms.length) ** 2;
