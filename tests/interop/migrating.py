@@ -101,6 +101,8 @@ class Guide(cases.ServerCase):
     def end(self, witnesses, machines):
         answered = witnesses.finish()
         print(f"{answered} requests were answered, none failed", flush=True)
+        for machine in machines:  # an Apache server that led in vain after the last step returns only after initLimit
+            self.assertIn(self.mode(machine), ("follower", "leader", "standalone"))
         trees = [read_tree((machine.address, 2181), ignore=("/zookeeper/config",)) for machine in machines]
         witnesses.check_tree(trees[0])
         for machine, tree in zip(machines, trees, strict=True):
