@@ -23,6 +23,7 @@ from kazoo.client import KazooClient
 
 SAMPLES = Path(__file__).resolve().with_name("samples")
 SIZES = {"standalone": 1, "ensemble": 3}
+EXPORTS = {"dir": "export", "json": "export.json"}  # of /app, by their kind
 SESSION_TIMEOUT_MS = 600_000
 ETCD_PASSWORD = "sample"
 PATIENCE_S = 120

@@ -17,6 +17,7 @@ from pathlib import Path
 from deployment import (
     ENTRY_IDENTITY,
     ETCD_PASSWORD,
+    EXPORTS,
     SAMPLES,
     SESSION_TIMEOUT_MS,
     SIZES,
@@ -41,7 +42,7 @@ from partition import enter_namespaces
 
 FEATURES = ["history", "backups", "etcd", "merged_tables", "backup_time", "offline_restore", "entry_point", "agent",
             "end_record", "scrub", "changed_timeouts", "ended_leases", "members", "agent_nodes", "compressed_tables",
-            "wal_dir", "dead_hosts"]
+            "wal_dir", "dead_hosts", "init", "exports"]
 DIRECTORY = Path("/run/sample")  # enter_namespaces() mounts an empty /run
 EPHEMERAL, CONTAINER, WITH_TTL = 1, 4, 5
 LONGEST_TTL_MS = 2**40 - 1  # 34 years
@@ -241,6 +242,21 @@ def record_dead_host(deployment):
         return read_dead_host(deployment)
 
 
+def record_init(deployment):
+    """Leaves a directory with a revoked key, a further administrator, and the first round of a CA's replacement."""
+    for words in (["zk1", "zk2", "zk3", "--client", "web"], ["--revoke", "web"], ["--admin", "second"], ["--new-ca"]):
+        deployment.paddock(None, "init", DIRECTORY / "prod", *words)
+
+
+def record_exports(deployment):
+    with deployment:
+        (server,) = deployment.start("exported")
+        write_znodes(server, "/app")
+        for kind, name in EXPORTS.items():
+            deployment.paddock(server, "--digest", "super", "cp", "-r", "-a", "/app", f"{kind}:{DIRECTORY / name}")
+        return read_znodes(server)
+
+
 def record(deployment):
     expected = {name: record_servers(deployment, name) for name in SIZES} | {"features": deployment.features}
     if "compressed_tables" in deployment.features:
@@ -257,6 +273,10 @@ def record(deployment):
         expected["wal_dir"] = record_wal_dir(deployment)
     if "dead_hosts" in deployment.features:
         expected["dead_host"] = record_dead_host(deployment)
+    if "init" in deployment.features:
+        record_init(deployment)
+    if "exports" in deployment.features:
+        expected["exported"] = record_exports(deployment)
     return expected | {"written_by": run(deployment.programs / "paddockd", "--version").strip()}
 
 

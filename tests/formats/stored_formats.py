@@ -9,6 +9,7 @@ import os
 from pathlib import Path
 
 from deployment import (
+    EXPORTS,
     SAMPLES,
     SESSION_TIMEOUT_MS,
     Deployment,
@@ -207,6 +208,27 @@ class StoredFormats(cases.ServerCase):
         self.assert_kept(read_agent(api), expected["agent"])
         wait_for("the instance", lambda: api.instances("web"))
         self.assertFalse(api.put("app/lock", "taken", f"acquire={api.session()}"))
+
+    @for_each_sample("init")
+    def test_init_keeps_its_keys_revocations_and_administrators_and_continues_a_rotation(self, deployment, _):
+        prod = deployment.directory / "prod"
+        revoked = prod / "servers/zk1/revoked-certificates"
+        kept = {path: path.read_bytes() for path in (revoked, *prod.rglob("*.key"), *prod.rglob("*.pem"))}
+        revoked.unlink()
+        self.assertIn("# Administrators: admin second", deployment.paddock(None, "init", prod))
+        self.assertEqual([path for path, content in kept.items() if path.read_bytes() != content], [])
+        self.assertIn("Round 2 of 3", deployment.paddock(None, "init", prod, "--new-ca"))
+
+    @for_each_sample("exports")
+    def test_each_export_is_loaded_with_its_acls(self, deployment, expected):
+        def exported(znodes):
+            return {path: {"data": node["data"], "acl": node["acl"]} for path, node in znodes.items() if path.startswith("/app")}
+
+        for kind, name in EXPORTS.items():
+            (server,) = deployment.start(f"loaded-{kind}")
+            deployment.paddock(server, "--digest", "super", "cp", "-r", "-a", f"{kind}:{deployment.directory / name}", "/app")
+            self.assert_znodes(exported(read_znodes(server)), exported(expected["exported"]))
+            deployment.close()
 
 
 if __name__ == "__main__":
