@@ -142,6 +142,7 @@ int main(int argc, char** argv) {
   bool prints_hashes = false;
   bool has_all_modes = false;
   std::vector<SimOption> own = {{"servers", &options.voters, "voters; 0: as each seed says"},
+                                {"variation", &options.variation, "keep the seed's knobs, but draw other events"},
                                 {"hashes", &prints_hashes, "print only the mode, seed and hash of each run"},
                                 {"all-modes", &has_all_modes, "run the seeds once more in each mode"}};
   for (const Mode& mode : all_modes())

@@ -93,6 +93,7 @@ class Run {
  public:
   Run(const RunOptions& options, Random random)
       : trace_(options.trace), world_(knobs_of(options, Random(random.next())), trace_, Random(random.next())) {
+    if (options.variation != 0) random = Random(random.next() + static_cast<uint64_t>(options.variation));
     world_.mesh = std::make_unique<ElectionMesh>(world_);
     world_.rules = std::make_unique<Rules>(world_);
     for (int server = 1; server <= world_.knobs.servers(); ++server) {

@@ -36,6 +36,9 @@ struct RunOptions {
   bool observer_masters = false;
   bool oracle = false;
   bool reconfigurations = false;
+  // Not 0: an ordinary run keeps the knobs of its seed, and has other faults and requests. That finds a rare
+  // situation again after a change has altered the seed's trace.
+  int variation = 0;
 };
 
 // A kind of run that the command line can select for all seeds.

@@ -92,13 +92,13 @@ TEST_CASE("a server that crashes before a received snapshot is durable may retur
 }
 
 TEST_CASE("a removed sole voter that could not write its files waits, and the members continue") {
-  const RunResult result = run({.seed = 10023032, .reconfigurations = true});
+  const RunResult result = run({.seed = 10023032, .reconfigurations = true, .variation = 5});
   CHECK_FALSE(result.violation);
   CHECK(result.coverage.contains("reconfig: a removed server has files that list only itself"));
 }
 
 TEST_CASE("a removed server that has accepted a later epoch stays out, and deposes no leader") {
-  const RunResult result = run({.seed = 9127563, .outages = true});
+  const RunResult result = run({.seed = 9127563, .outages = true, .variation = 778});
   CHECK_FALSE(result.violation);
   CHECK(result.coverage.contains("reconfig: a removed server has a later epoch"));
 }
