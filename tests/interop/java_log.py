@@ -23,10 +23,6 @@ LOST = ("LearnerHandler - Unexpected exception in LearnerHandler",
 # line names it. Another one than these is a finding.
 UNPROVEN = "QuorumCnxManager - Exception while connecting"
 GONE = ("java.net.SocketException", "java.io.EOFException")
-# The leader's side of that takes three lines, each followed by its exception. An EOFException has no message.
-UNPROVEN_LEARNER = re.compile(r"(SaslQuorumAuthServer - Failed to authenticate|LearnerHandler - Server failed to authenticate|"
-                              r"Leader - Exception while connecting to quorum learner).*\n(java\.io\.EOFException|.*using SASL: null)$")
-STATE = re.compile(r"Peer state changed: (.*)")
 # ZOOKEEPER-4409: SendAckRequestProcessor (:50) uses the socket that the follower has set to null. Mended in 3.9.3.
 SOCKET_GONE = "ZooKeeperCriticalThread - Severe unrecoverable error, from thread : SyncThread"
 # ZOOKEEPER-4785: a follower logs, and acknowledges, proposals before it acknowledges NEWLEADER (Learner.java:764; told by its
@@ -39,26 +35,11 @@ UNFINISHED = "Util - Last transaction was partial."
 def errors(member, ensemble):
     """The lines; what belongs to digests is told with those."""
     lines = read(member).splitlines()
-    own = _unfinished_writes(lines, is_old(member)) | _closed_on_a_lone_leader(lines)
+    own = _unfinished_writes(lines, is_old(member))
     return [line for number, line in enumerate(lines) if LEVEL.search(line) and FIRST_DIGEST not in line and
             not DISORDER.search(line) and not any(known in line for known in LOST) and
             not (UNPROVEN in line and "".join(lines[number + 1:number + 2]).startswith(GONE)) and
             not _is_mended_since(line, member, ensemble) and number not in own]
-
-
-def _closed_on_a_lone_leader(lines):
-    """Connections that ended before their login while the server led in vain, because the others had elected another.
-    A voter that has changed its mind closes its connection, and the others probe the port for health."""
-    numbers, pending, state = set(), set(), ""
-    for number, line in enumerate(lines):
-        if changed := STATE.search(line):
-            state = changed[1]
-            if state == "looking":
-                numbers |= pending
-            pending = set()
-        elif state == "leading - discovery" and UNPROVEN_LEARNER.search("\n".join(lines[number:number + 2])):
-            pending.add(number)
-    return numbers
 
 
 def _unfinished_writes(lines, reads_what_it_writes):

@@ -123,15 +123,6 @@ class Errors(Judged):
         self.assertEqual(self.errors(line, "javax.security.sasl.SaslException: Authentication failed against server addr"), 1)
         self.assertEqual(self.errors(line), 1)
 
-    def test_a_connection_may_end_before_its_login_only_if_the_leader_was_not_elected(self):
-        discovery, looking, elected = (f"INFO QuorumPeer - Peer state changed: {state}"
-                                       for state in ("leading - discovery", "looking", "leading - synchronization"))
-        line = "ERROR SaslQuorumAuthServer - Failed to authenticate using SASL"
-        self.assertEqual(self.errors(discovery, line, "java.io.EOFException", looking), 0)
-        self.assertEqual(self.errors(discovery, line, "javax.security.sasl.SaslException: digest response format violation", looking), 1)
-        self.assertEqual(self.errors(discovery, line, "java.io.EOFException", elected, looking), 1)
-        self.assertEqual(self.errors(discovery, elected, line, "java.io.EOFException", looking), 1)
-
     def test_anything_else_is(self):
         self.assertEqual(self.errors("ERROR Learner - Missing signature. Got "), 1)
         self.assertEqual(self.errors("ERROR FollowerZooKeeperServer - Committing zxid 0x5 but next pending txn 0x4"), 1)

@@ -363,13 +363,13 @@ class RefusedPort(LinkCase):
 
 
 class MixedCase(LinkCase):
-    def watch_probes(self, ensemble):
+    def watch_probes(self, ensemble, prober=1, probed=2):
         """Waits for three more rounds of probes, which take longer than a failure needs to count."""
         ages = []
 
         def count_rounds():
             time.sleep(0.5)
-            ages.extend(map(int, re.findall(r"Peer probe: 2\telection\t\S+\topen\t(\d+)", ensemble[1].words("srvr more"))))
+            ages.extend(map(int, re.findall(rf"Peer probe: {probed}\telection\t\S+\topen\t(\d+)", ensemble[prober].words("srvr more"))))
             return sum(later < earlier for earlier, later in itertools.pairwise(ages))
         ensemble.wait_for("three rounds", lambda: count_rounds() >= 3, PATIENCE_S)
 
@@ -405,6 +405,13 @@ class Apache(MixedCase):
             return re.search(r"Peer probe: 3\tquorum\t\S+\t(\w+)", ensemble[1].words("srvr more"))[1]
         self.assertEqual(result(), "unknown")
         ensemble.wait_for("a probe after initLimit", lambda: result() == "open", PATIENCE_S)
+
+    def test_its_quorum_port_is_not_probed_after_an_election_in_which_it_voted_for_another_server(self):
+        ensemble = self.make(kinds=[APACHE, cases.options.server, cases.options.server], settings={"initLimit": 3000}).start()
+        ensemble.make_lead(3)
+        self.watch_probes(ensemble, prober=2, probed=3)
+        for number in (2, 3):
+            self.assertRegex(ensemble[number].words("srvr more"), r"Peer probe: 1\tquorum\t\S+\tunknown")
 
 
 class PreviousRelease(MixedCase):

@@ -72,7 +72,6 @@ void LinkMonitor::heard(ServerId id, const quorum::Notification& message) {
   Peer& peer = peers_[id];
   peer.was_heard = true;
   if (peer.answers_hello) return;
-  peer.votes_for_itself = message.leader == id;
   const auto summary = zab::decode_log_summary(message.extension);
   peer.answers_hello = message.version == quorum::kReachabilityProbe ||
                        (summary && summary->promises != zab::LogSummary::Promises::unreported);
@@ -176,8 +175,8 @@ void LinkMonitor::check_quorum_port(ServerId id, Peer& peer) {
   // Without a leader, any peer may have opened this port.
   const bool is_electing = !serves && (!peer.answers_hello || now_ < last_served_.plus_ms(kLinkIntervalMs));
   // Apache ZooKeeper sends no vote when it joins an established leader, so only time can end this.
-  const bool may_try_to_lead = !peer.answers_hello && peer.votes_for_itself &&
-                               now_ < last_without_leader_.plus_ms(init_limit_ms_ + kLinkIntervalMs);
+  const bool may_try_to_lead =
+      !peer.answers_hello && now_ < last_without_leader_.plus_ms(init_limit_ms_ + kLinkIntervalMs);
   if ((is_electing || may_try_to_lead) && !must_be_open) {
     check = {};
     check.due = now_.plus_ms(kAfterElectionMs);

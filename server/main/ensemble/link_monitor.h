@@ -9,7 +9,7 @@
 //    logs a connection without one. So the election port of any other peer is probed only if the mesh has no
 //    connection to it or its own line differs, and only until it is known to work.
 // 3. A leader's quorum port is not probed by its followers. A peer that would log the probe can also have
-//    that port open after a lost election. If its last vote is for itself, it is spared for initLimit after
+//    that port open after a lost election. Its votes do not show that, so it is spared for initLimit after
 //    this server has found its leader.
 // 4. A refusal of the quorum port is a failure only while this server keeps trying to follow that peer. The
 //    port is then probed despite invariant 3.
@@ -68,7 +68,6 @@ class LinkMonitor {
     bool is_connected = false;
     bool is_heard = false;  // on this connection
     bool answers_hello = false;
-    bool votes_for_itself = false;
     bool may_have_moved = false;  // its own line has another address, and ours has not responded since
     bool has_accepted = false;    // a connection without a hello
     bool was_heard = false;       // since the last failed probe
