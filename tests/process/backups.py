@@ -184,6 +184,17 @@ class Backups(ServerCase):
         ensemble.wait_for("read-only mode", lambda: leader.words("isro") == "ro")
         self.assert_backup_warns(leader)
 
+    def test_a_server_without_a_leader_refuses_a_backup_and_advises_a_copy_of_its_files(self):
+        ensemble, leader = self.start_leader_of_three({})
+        ensemble.kill(*ensemble.followers())
+        ensemble.wait_for("the loss of the quorum", lambda: not leader.mode())
+        code, _, err = self.back_up(leader)
+        self.assertEqual(code, 1, err)
+        self.assertIn("docs/backup.md#copy-the-files-of-a-running-server", err)
+        copy = shutil.copytree(leader.directory / "data", self.directory / "copy")
+        code, out, err = self.paddock("log", "verify", copy)
+        self.assertEqual(code, 0, out + err)
+
     def test_a_damaged_backup_is_named_and_never_restored(self):
         self.start()
         self.create("/a", b"x" * 1000)
