@@ -303,9 +303,15 @@ class Shrunk(StagingCase):
     def test_the_sole_voter_loses_nothing_if_recovery_is_forced_on_the_data_of_an_observer(self):
         ensemble = self.start_from_older_copy()
         ensemble.wait_for("the observer to lose its leader", lambda: not ensemble[2].mode() and not ensemble[3].mode())
-        refused = subprocess.run([Path(cases.options.server).resolve().with_name("paddock"), "histories", "continue", "--yes",
-                                  self.data_of(ensemble[3])], text=True, capture_output=True, timeout=60, check=False)
-        self.assertIn("recovery.md#if-the-survivor-has-no-vote", refused.stderr)
+
+        def refusal():
+            refused = subprocess.run([Path(cases.options.server).resolve().with_name("paddock"), "histories", "continue", "--yes",
+                                      self.data_of(ensemble[3])], text=True, capture_output=True, timeout=60, check=False)
+            self.assertIn("Nothing was changed", refused.stderr)
+            return refused.stderr
+        # Observers do not vote for each other, so server 3 relies on the last report of server 2 until that expires.
+        ensemble.wait_for("the report of server 2 to expire", lambda: "server 2 has a leader" not in refusal())
+        self.assertIn("recovery.md#if-the-survivor-has-no-vote", refusal())
         ensemble.stop()
         self.copy(self.data_of(ensemble[3]) / "paddock", self.data_of(ensemble[1]) / "paddock")
         self.force(ensemble[1])
