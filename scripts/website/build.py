@@ -14,7 +14,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 DOCS = HERE.parents[1] / "docs"
 MANIFEST = ".site-files"
-# What the site contains of other projects: their names for pip and for dpkg, and the files.
+# The parts of other projects in the site: their names for pip and for dpkg, and the files.
 BUNDLED = (("furo", "furo", "the page layout, its icons and _static/styles"),
            ("Sphinx", "python3-sphinx", "the word stemmer in _static/language_data.js"),
            ("Pygments", "python3-pygments", "the colors in _static/pygments.css"))

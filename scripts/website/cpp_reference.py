@@ -21,7 +21,7 @@ SORT_MEMBER_DOCS = NO
 QUIET = YES
 WARN_AS_ERROR = YES
 """
-# What the reference omits or spells differently, and its replacement.
+# Text that the reference omits or spells differently, and its replacement.
 PRIVATE = (
     (r"(?ms)^(//[^\n]*\n)?namespace (paddock::)?facade \{.*?^\}(?!;)[^\n]*\n", ""),
     (r"(?m)^#(.*\\\n)*.*\n", ""),
