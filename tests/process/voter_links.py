@@ -413,6 +413,18 @@ class Apache(MixedCase):
         for number in (2, 3):
             self.assertRegex(ensemble[number].words("srvr more"), r"Peer probe: 1\tquorum\t\S+\tunknown")
 
+    def test_a_broken_link_to_its_quorum_port_stays_reported_during_an_election(self):
+        ensemble = self.make(kinds=[APACHE, cases.options.server, cases.options.server]).start()
+        ensemble.make_lead(3)
+        rule = drop_rule(ensemble, 2, 1, "quorum")
+        sh(f"ip rule add {rule}")
+        self.wait_health(ensemble, lambda health: health.links("broken") == {(2, 1)})
+        ensemble.make_lead(2)
+        self.assertEqual(Health(ensemble).links("broken"), {(2, 1)})
+
+        sh(f"ip rule del {rule}")
+        self.wait_health(ensemble, lambda health: not health.links("broken"))
+
 
 class PreviousRelease(MixedCase):
     def test_it_answers_the_probes_with_tls_and_a_login_and_logs_nothing(self):

@@ -177,7 +177,8 @@ void LinkMonitor::check_quorum_port(ServerId id, Peer& peer) {
   // Apache ZooKeeper sends no vote when it joins an established leader, so only time can end this.
   const bool may_try_to_lead =
       !peer.answers_hello && now_ < last_without_leader_.plus_ms(init_limit_ms_ + kLinkIntervalMs);
-  if ((is_electing || may_try_to_lead) && !must_be_open) {
+  const bool is_unreachable = check.result == LinkResult::failed && !check.last.is_refused;
+  if ((is_electing || may_try_to_lead) && !must_be_open && !is_unreachable) {
     check = {};
     check.due = now_.plus_ms(kAfterElectionMs);
   } else if (!check.probe) {

@@ -10,7 +10,8 @@
 //    connection to it or its own line differs, and only until it is known to work.
 // 3. A leader's quorum port is not probed by its followers. A peer that would log the probe can also have
 //    that port open after a lost election. Its votes do not show that, so it is spared for initLimit after
-//    this server has found its leader.
+//    this server has found its leader. Probes that do not reach the peer continue, so that an election hides
+//    no broken link.
 // 4. A refusal of the quorum port is a failure only while this server keeps trying to follow that peer. The
 //    port is then probed despite invariant 3.
 // 5. At most one probe is in flight for each port.
