@@ -195,6 +195,15 @@ class Backups(ServerCase):
         code, out, err = self.paddock("log", "verify", copy)
         self.assertEqual(code, 0, out + err)
 
+    def test_a_restore_through_a_server_that_does_not_serve_gets_no_advice_about_backups(self):
+        ensemble, leader = self.start_leader_of_three({})
+        self.assertEqual(self.back_up(leader)[0], 0)
+        ensemble.kill(*ensemble.followers())
+        ensemble.wait_for("the loss of the quorum", lambda: not leader.mode())
+        _, _, err = self.ask("restore", "--from", self.folder, port=leader.settings["admin.serverPort"])
+        self.assertIn("cannot show its changes", err)
+        self.assertNotIn("docs/backup.md#copy-the-files-of-a-running-server", err)
+
     def test_a_damaged_backup_is_named_and_never_restored(self):
         self.start()
         self.create("/a", b"x" * 1000)

@@ -229,13 +229,7 @@ ExitCode AdminPort::try_snapshot(int64_t& zxid, const TakePiece& take) {
     if (error) return lost(error, true);
   }
   if (is_snapshot) return ExitCode::ok;
-  const ExitCode code = refused(client_->status(), refusal);
-  if (refusal.find("not currently serving") != std::string::npos) {
-    shell_.complain(
-        "A server without a leader gives no backup; `paddock health` shows the cause. Use another server, or "
-        "copy this one's files: docs/backup.md#copy-the-files-of-a-running-server");
-  }
-  return code;
+  return refused(client_->status(), refusal);
 }
 
 void AdminPort::confirm_backup() {
