@@ -181,6 +181,18 @@ class Restore(ServerCase):
         self.check_restored(tree, *ensemble)
         ensemble.wait_equal()
 
+    def test_the_guides_command_keeps_the_earlier_backup_if_the_server_does_not_serve(self):
+        ensemble = self.ensemble()
+        port = ensemble[1].settings["admin.serverPort"]
+        self.follow("Backup", a=port)
+        earlier = (self.directory / "backup").read_bytes()
+        ensemble.kill(2, 3)
+        ensemble.wait_for("the loss of the quorum", lambda: not ensemble[1].mode())
+        with self.assertRaises(AssertionError):
+            self.follow("Backup", a=port)
+        self.assertIn("not currently serving", (self.directory / "new").read_text())
+        self.assertEqual((self.directory / "backup").read_bytes(), earlier)
+
     def test_all_disks_are_lost(self):
         ensemble = self.ensemble()
         ports = {host: member.settings["admin.serverPort"] for host, member in zip("abc", ensemble)}
