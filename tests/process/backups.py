@@ -3,6 +3,7 @@
 
   backups.py SERVER --shell PADDOCK [--directory DIR] [test names]
 """
+import errno
 import fcntl
 import hashlib
 import json
@@ -203,6 +204,33 @@ class Backups(ServerCase):
         _, _, err = self.ask("restore", "--from", self.folder, port=leader.settings["admin.serverPort"])
         self.assertIn("cannot show its changes", err)
         self.assertNotIn("docs/backup.md#copy-the-files-of-a-running-server", err)
+
+    def run_with_failing_calls(self, errors, *words):
+        """`errors` maps the names of system calls to the error that each returns."""
+        import seccomp
+        calls = seccomp.SyscallFilter(seccomp.ALLOW)
+        for name, error in errors.items():
+            calls.add_rule(seccomp.ERRNO(error), name)
+        return subprocess.run([cases.options.shell, "-s", f"127.0.0.1:{self.server.port}", *words], preexec_fn=calls.load,
+                              env={"HOME": str(self.directory)}, text=True, capture_output=True, timeout=PATIENCE_S, check=False)
+
+    def test_another_programs_interrupted_write_on_fuse_fails_no_backup_or_export(self):
+        self.start()
+        self.create("/a", b"x")
+        for words in (["backup", self.folder], ["cp", "-r", "/a", f"dir:{self.directory / 'export'}"]):
+            done = self.run_with_failing_calls({"syncfs": errno.EINTR}, *words)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertFalse((self.directory / "export/.paddock-incomplete").exists())
+
+    def test_an_export_that_cannot_be_synced_stays_marked_as_incomplete(self):
+        self.start()
+        self.create("/a", b"x")
+        for errors in ({"syncfs": errno.EIO}, {"syncfs": errno.EINTR, "fsync": errno.EIO}):
+            export = self.directory / "-".join(errors)
+            done = self.run_with_failing_calls(errors, "cp", "-r", "/a", f"dir:{export}")
+            self.assertEqual(done.returncode, 1, done.stderr)
+            self.assertIn("Input/output error", done.stderr)
+            self.assertTrue((export / ".paddock-incomplete").exists())
 
     def test_a_damaged_backup_is_named_and_never_restored(self):
         self.start()

@@ -14,6 +14,7 @@
 #include <unordered_set>
 
 #include "client/shell/input/file_bytes.h"
+#include "client/shell/output/directory_sync.h"
 #include "protocol/base/text.h"
 #include "protocol/config/owned_files.h"
 
@@ -204,7 +205,9 @@ Status BackupFolder::add(const Backup& backup) {
   if (Status done = write_file(path_ + kOrder, order + backup.name() + "\n", true); !done.ok()) return done;
   const std::string folder = path_ + kBackups;
   const Descriptor backups(folder, O_RDONLY | O_DIRECTORY);
-  if (backups.get() < 0 || ::syncfs(backups.get()) != 0) return file_fault(folder);
+  if (backups.get() < 0) return file_fault(folder);
+  if (const std::error_code error = sync_directory_tree(path_, backups.get()))
+    return make_fault("{}: {}", folder, owned_files::error_text(error.value()));
   if (Status done = write_file(folder + "/" + backup.name(), encode_backup(backup), true); !done.ok())
     return done;
   unlisted_.clear();

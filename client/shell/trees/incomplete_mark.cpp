@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "client/helpers.h"
+#include "client/shell/output/directory_sync.h"
 #include "protocol/config/owned_files.h"
 
 namespace paddock::client::shell {
@@ -85,9 +86,9 @@ Status IncompleteMark::set() {
 
 Status IncompleteMark::clear() {
   if (!is_set()) return ok_status();
-  // One call for the file system is far cheaper than one for each file.
-  if ((::syncfs(file_) != 0 && errno != ENOSYS) || owned_files::remove(directory_ / kName) != 0)
-    return system_fault();
+  if (const std::error_code error = sync_directory_tree(directory_, file_))
+    return make_fault("cannot write {}: {}", directory_.string(), owned_files::error_text(error.value()));
+  if (owned_files::remove(directory_ / kName) != 0) return system_fault();
   ::close(std::exchange(file_, -1));
   return ok_status();
 }
