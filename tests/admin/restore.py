@@ -40,7 +40,7 @@ def guide(section):
     """The commands of a section, in their order."""
     page, heading = SECTIONS[section]
     text = (DOCS / page).read_text().split(f"\n### {heading}\n")[1].split("\n#")[0]
-    return [line.strip() for line in text.splitlines() if re.match(r" *curl ", line)]
+    return re.findall(r"(?s)```sh\n(.*?)```", text)
 
 
 def lasting(address):

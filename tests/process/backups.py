@@ -16,7 +16,7 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import cases
+from harness import cases, missing
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble
 from harness.keys import Keys
@@ -205,22 +205,43 @@ class Backups(ServerCase):
         self.assertIn("cannot show its changes", err)
         self.assertNotIn("docs/backup.md#copy-the-files-of-a-running-server", err)
 
-    def run_with_failing_calls(self, errors, *words):
+    def run_with_failing_calls(self, errors, *words, wrapper=()):
         """`errors` maps the names of system calls to the error that each returns."""
         import seccomp
         calls = seccomp.SyscallFilter(seccomp.ALLOW)
         for name, error in errors.items():
             calls.add_rule(seccomp.ERRNO(error), name)
-        return subprocess.run([cases.options.shell, "-s", f"127.0.0.1:{self.server.port}", *words], preexec_fn=calls.load,
-                              env={"HOME": str(self.directory)}, text=True, capture_output=True, timeout=PATIENCE_S, check=False)
+        return subprocess.run([*wrapper, cases.options.shell, "-s", f"127.0.0.1:{self.server.port}", *words], preexec_fn=calls.load,
+                              env={"HOME": str(self.directory), "PATH": os.environ["PATH"]}, text=True, capture_output=True, timeout=PATIENCE_S, check=False)
 
-    def test_another_programs_interrupted_write_on_fuse_fails_no_backup_or_export(self):
+    def test_an_interrupted_sync_of_the_file_system_fails_no_backup_or_export(self):
         self.start()
         self.create("/a", b"x")
         for words in (["backup", self.folder], ["cp", "-r", "/a", f"dir:{self.directory / 'export'}"]):
             done = self.run_with_failing_calls({"syncfs": errno.EINTR}, *words)
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertFalse((self.directory / "export/.paddock-incomplete").exists())
+
+    def test_on_fuse_every_file_is_synced_and_the_errors_of_other_programs_are_ignored(self):
+        missing.require("fuse-overlayfs", "strace")
+        self.start()
+        self.create("/a", b"x")
+        self.create("/a/b", b"y")
+        for name in ("lower", "upper", "work", "fuse"):
+            (self.directory / name).mkdir()
+        mount, upper, trace = (self.directory / name for name in ("fuse", "upper", "trace"))
+        options = f"lowerdir={self.directory}/lower,upperdir={upper},workdir={self.directory}/work"
+        on_fuse = ["unshare", "--map-root-user", "--mount", "--pid", "--fork", "--mount-proc", "sh", "-c",
+                   'fuse-overlayfs -o "$0" "$1" && shift && "$@"; exit', options, mount]
+        if subprocess.run([*on_fuse, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("FUSE cannot be mounted here")
+        for words, written in ((["backup", mount / "new/saved"], "new/saved/blocks"), (["cp", "-r", "/a", f"dir:{mount}/new/export"], "new/export")):
+            done = self.run_with_failing_calls({"syncfs": errno.EIO}, *words, wrapper=[*on_fuse, "strace", "-fy", "-e", "fsync", "-o", trace])
+            self.assertEqual(done.returncode, 0, done.stderr)
+            paths = [path.relative_to(upper) for path in (upper / written).rglob("*") if not path.name.startswith(".wh.")]
+            self.assertGreater(len(paths), 1)
+            synced = set(map(Path, re.findall(r"fsync\(\d+<(.*)>", trace.read_text())))
+            self.assertLessEqual({mount / each for path in paths for each in (path, *path.parents)}, synced)
 
     def test_an_export_that_cannot_be_synced_stays_marked_as_incomplete(self):
         self.start()

@@ -206,8 +206,10 @@ Status BackupFolder::add(const Backup& backup) {
   const std::string folder = path_ + kBackups;
   const Descriptor backups(folder, O_RDONLY | O_DIRECTORY);
   if (backups.get() < 0) return file_fault(folder);
-  if (const std::error_code error = sync_directory_tree(path_, backups.get()))
-    return make_fault("{}: {}", folder, owned_files::error_text(error.value()));
+  std::vector<fs::path> blocks;
+  blocks.reserve(backup.blocks.size());
+  for (const BackupBlock& block : backup.blocks) blocks.emplace_back(block_path(block.name));
+  if (Status done = sync_listed_files(path_, backups.get(), blocks); !done.ok()) return done;
   if (Status done = write_file(folder + "/" + backup.name(), encode_backup(backup), true); !done.ok())
     return done;
   unlisted_.clear();

@@ -86,8 +86,7 @@ Status IncompleteMark::set() {
 
 Status IncompleteMark::clear() {
   if (!is_set()) return ok_status();
-  if (const std::error_code error = sync_directory_tree(directory_, file_))
-    return make_fault("cannot write {}: {}", directory_.string(), owned_files::error_text(error.value()));
+  if (Status synced = sync_directory_tree(directory_, file_); !synced) return synced;
   if (owned_files::remove(directory_ / kName) != 0) return system_fault();
   ::close(std::exchange(file_, -1));
   return ok_status();
