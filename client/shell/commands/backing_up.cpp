@@ -128,8 +128,8 @@ ExitCode take_backup(Shell& shell, AdminPort& port, BackupFolder& folder, Backup
   if (code != ExitCode::ok && port.is_out_of_service()) {
     shell.complain(
         "A server that serves no clients gives no backup; `paddock health` shows the cause. If it has no "
-        "leader, "
-        "use another server, or copy this one's files: docs/backup.md#copy-the-files-of-a-running-server");
+        "leader, use another server, or copy this one's files: "
+        "docs/backup.md#copy-the-files-of-a-running-server");
   }
   if (code != ExitCode::ok || taken.write_fault) return code;
   if (const Status added = folder.add(taken.backup); !added.ok()) {
