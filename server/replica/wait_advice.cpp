@@ -123,7 +123,7 @@ std::string how_to_use_survivor(const WaitState& state, ServerId survivor) {
 
 std::string last_resort(const WaitState& state) {
   const std::optional<ServerId> survivor = survivor_of(state);
-  if (!survivor) return "restore a backup: see docs/backup.md";
+  if (!survivor) return "restore a backup: see docs/restore.md";
   if (!state.has_quorum) return "start empty servers in place of the missing ones, and check health again";
   if (*survivor != state.self || !state.reachable.at(state.self).can_lead)
     return how_to_use_survivor(state, *survivor);
@@ -158,7 +158,7 @@ Sentences explain_first_start(const WaitState& state) {
     return server.is_voter && server.log.state == DataState::damaged;
   };
   if (const auto damaged = reachable_where(state, is_damaged); !damaged.empty()) {
-    text.push_back(fmt::format("If the data of {} cannot be put back, restore a backup: see docs/backup.md",
+    text.push_back(fmt::format("If the data of {} cannot be put back, restore a backup: see docs/restore.md",
                                list_of(damaged)));
   } else if (state.has_quorum && !state.missing.empty()) {
     text.push_back(fmt::format(
@@ -186,7 +186,7 @@ Sentences explain_data_seen(const WaitState& state) {
   if (state.has_seen_data) text.emplace_back(kNoBootstrapRemark);
   add_mount(state, text);
   add_quarantined(state, text);
-  text.emplace_back("If the data is gone for good, restore a backup: see docs/backup.md");
+  text.emplace_back("If the data is gone for good, restore a backup: see docs/restore.md");
   text.push_back(fmt::format("Only to start an empty cluster instead, stop, wipe and start {}",
                              list_of(state.reason.servers)));
   if (state.has_seen_data && state.reachable.at(state.self).log.state == DataState::empty) {

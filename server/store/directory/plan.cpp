@@ -162,7 +162,7 @@ class StartPlanner {
     const std::string java = survey_.dirs.java().data;
     const std::string restore = fmt::format(
         "To restore a snapshot, move the files of version-2 out of dataDir, and run `paddock histories aside "
-        "{}` and `paddock restore --from SNAPSHOT {}`. See docs/backup.md",
+        "{}` and `paddock restore --from SNAPSHOT {}`. See docs/restore.md",
         survey_.absolute_dirs.arguments(), survey_.absolute_dirs.arguments("--data-dir"));
     if (comparison.data == JavaData::unrelated) {
       return refuse(make_fault(
