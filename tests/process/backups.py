@@ -23,6 +23,7 @@ from harness.keys import Keys
 from harness.servers import Server, free_port
 from harness.tree import read_tree
 from harness.wire import Closed, Session, create_body, path_body, set_body
+from manual.pages import TOP, blocks
 
 PATIENCE_S = 300
 ADMIN = {"admin.enableServer": "true", "admin.rateLimiterIntervalInMS": 0}
@@ -286,6 +287,53 @@ class Backups(ServerCase):
         self.assertEqual(self.taken("--keep", "30")["nodes"], 5)
         self.assertEqual(len(list(listed.iterdir())), 1)
         self.assertEqual(self.paddock("backup", "--check", self.folder)[0], 0)
+
+    def off_site(self, step, folder):
+        """Returns the exit code of the manual's commands to upload, fetch or prune. A local directory is the bucket."""
+        missing.require("rclone")
+        scripts = dict(zip(("upload", "fetch", "prune"), blocks(TOP / "docs/backup.md", "Copy backups off the machine"), strict=True))
+        settings = {"PATH": f"{Path(cases.options.shell).resolve().parent}:{os.environ['PATH']}", "HOME": str(self.directory),
+                    "RCLONE_CONFIG": os.devnull, "RCLONE_CONFIG_REMOTE_TYPE": "local", "PADDOCK_SERVER": f"127.0.0.1:{self.server.port}"}
+        return subprocess.run(["bash", "-c", scripts[step].replace("/var/lib/paddock-backups", str(folder))], cwd=self.directory, env=settings,
+                              stdout=subprocess.DEVNULL, timeout=PATIENCE_S, check=False).returncode
+
+    def lose_the_host_of_two_uploaded_backups(self):
+        """One of them is 60 days old. Returns the bucket's directory of backups."""
+        self.start()
+        self.taken()
+        self.stamp(next((self.folder / "backups").iterdir()).name, -60)
+        self.create("/a")
+        self.taken()
+        self.assertEqual(self.off_site("upload", self.folder), 0)
+        shutil.rmtree(self.folder)
+        self.create("/b")
+        return self.directory / "bucket/paddock/backups"
+
+    def assert_bucket_restores(self, count):
+        fetched = self.directory / "fetched"
+        self.assertEqual(self.off_site("fetch", fetched), 0)
+        self.assertEqual(self.paddock("backup", "--check", fetched)[:2], (0, f"{count} backups, 0 of them damaged\n"))
+
+    def test_the_upload_of_a_new_host_keeps_the_earlier_backups(self):
+        self.lose_the_host_of_two_uploaded_backups()
+        self.taken("--keep", "30")
+        self.assertEqual(self.off_site("upload", self.folder), 0)
+        self.assert_bucket_restores(3)
+
+    def test_pruning_from_a_new_host_removes_only_the_expired_backup(self):
+        listed = self.lose_the_host_of_two_uploaded_backups()
+        expired, recent = sorted(listed.iterdir())
+        self.assertEqual(self.off_site("prune", self.folder), 0)
+        self.assertEqual((expired.exists(), recent.exists()), (False, True))
+        self.assert_bucket_restores(2)
+
+    def test_pruning_deletes_nothing_if_a_backup_is_damaged(self):
+        listed = self.lose_the_host_of_two_uploaded_backups()
+        before = set(listed.iterdir())
+        for block in listed.parent.glob("blocks/*/*"):
+            block.write_bytes(b"damaged")
+        self.assertNotEqual(self.off_site("prune", self.folder), 0)
+        self.assertEqual(set(listed.iterdir()), before)
 
     def start_second(self, settings):
         """Another server on the same host."""
