@@ -1,13 +1,14 @@
 #!/usr/bin/python3
 """Every page has the manual's form and is in the index, and the links that the product prints lead to a remedy."""
 import re
+import subprocess
 import sys
 import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from manual.catalog import tested_tasks
-from manual.pages import TOP, code_blocks, prose
+from manual.pages import TOP, blocks, code_blocks, prose
 from runner.citations import CPP, headings
 
 DOCS = TOP / "docs"
@@ -103,6 +104,11 @@ class Form(unittest.TestCase):
         def has_empty_heading(path):
             return any(re.search(r"\| *\|", row) for row in re.findall(r"(?m)^(\|.*)\n\|[-|: ]+$", prose(path.read_text())))
         self.assertEqual(self.pages_where(has_empty_heading), [])
+
+    def test_a_failed_backup_does_not_stop_the_container_with_the_only_log(self):
+        [script] = blocks(DOCS / "kubernetes.md", "A transaction log on a tmpfs")
+        done = subprocess.run(["sh", "-c", f'docker() {{ echo "$2"; false; }}\n{script}'], text=True, capture_output=True, check=False)
+        self.assertEqual(done.stdout, "exec\n")
 
 
 if __name__ == "__main__":

@@ -158,7 +158,10 @@ class SecureEnsemble(JobCase):
         self.wait_for("zk1 applies it", lambda: "event=setting_changed key=maxClientCnxns" in self.hosts["zk1"].log(), TIMEOUT_S)
 
     def restart_all_servers(self):
-        self.follow(Job.STOP)
+        stop, start = Job.STOP.blocks()
+        self.replay(stop)
+        self.hosts["zk1"].run("systemctl is-active paddockd", code=1)
+        self.replay(start)
         self.replay(*blocks(Job.STOP.page, "Check the ensemble"))
         before = self.starts()
         self.follow(Job.ROLLING_RESTART)

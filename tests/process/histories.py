@@ -278,6 +278,25 @@ class Mixed(HistoryCase):
         ensemble.start(1)
         self.assert_all_hold(ensemble, {"a", "b"})
 
+    def test_an_ensemble_goes_back_to_a_volume_snapshot_and_keeps_its_newer_data(self):
+        """The steps of docs/restore.md#restore-a-volume-snapshot."""
+        ensemble = self.make(3).start()
+        self.write(ensemble[1], "a")
+        ensemble[1].terminate()
+        snapshot = shutil.copytree(self.data_of(ensemble[1]), self.directory / "snapshot", ignore=shutil.ignore_patterns("myid"))
+        ensemble.start(1)
+        self.write(ensemble[1], "b")
+        ensemble.wait_equal()
+        for member in ensemble:
+            member.terminate()
+        for member in ensemble:
+            self.paddock("histories", "aside", self.data_of(member), "newer", "--yes")
+        shutil.copytree(snapshot, self.data_of(ensemble[2]), dirs_exist_ok=True)
+        self.paddock("histories", "continue", self.data_of(ensemble[2]), "--yes")
+        self.assert_all_hold(ensemble.start(), {"a"})
+        for member in ensemble:
+            self.assertIn("/b", self.paddock("snapshot", "-l", self.data_of(member) / "paddock-newer").split())
+
     def test_a_survivor_that_missed_an_election_reuses_no_zxid(self):
         ensemble = self.make(3).start()
         self.write(ensemble[1], "a")
