@@ -29,7 +29,7 @@ class ReleaseNumber(unittest.TestCase):
         page = f"upgrading-{series}.md"
         self.assertRegex((TOP / "docs" / page).read_text(), rf"^# Upgrade from \S+ to {re.escape(series)}\.0\n")
         self.assertIn(f"({page})", (TOP / "docs/upgrading.md").read_text())
-        self.assertRegex((TOP / "docs/release-notes.md").read_text(), rf"\n## {re.escape(RELEASE)}\n\nReleased on \d{{4}}-\d\d-\d\d\.")
+        self.assertRegex((TOP / "docs/release-notes.md").read_text(), rf"\n## {re.escape(RELEASE)}\n\nCompleted on \d{{4}}-\d\d-\d\d\.")
 
 
 if __name__ == "__main__":
