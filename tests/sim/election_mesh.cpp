@@ -33,6 +33,10 @@ void ElectionMesh::transmit(ServerId from, ServerId to, const quorum::Notificati
     world_.server(to).input([from, message](replica::TestReplica& replica, Now now) {
       replica.engine().election_message(from, message, now);
     });
+    const auto delay = delays_ms_.extract({from, to});
+    const auto open = connections_.find(pair_of(from, to));
+    if (delay && open != connections_.end())
+      open->second->stall(side_of(from, to), world_.scheduler.now().plus_ms(delay.mapped()));
   });
 }
 

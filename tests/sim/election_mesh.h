@@ -23,6 +23,8 @@ class ElectionMesh {
 
   void set_peers(ServerId server, std::set<ServerId> peers);
   void send(ServerId from, ServerId to, const quorum::Notification& message);
+  // On the next connection, only the first notification of `from` arrives on time. It can be a repetition.
+  void delay_after_repetition(ServerId from, ServerId to, int64_t delay_ms) { delays_ms_[{from, to}] = delay_ms; }
   // The process of `server` ended.
   void ended(ServerId server, bool lossy);
 
@@ -48,6 +50,7 @@ class ElectionMesh {
   std::map<ServerId, std::set<ServerId>> peers_;
   std::map<Pair, std::shared_ptr<Connection>> connections_;
   std::map<Pair, Outgoing> outgoing_;  // (from, to)
+  std::map<Pair, int64_t> delays_ms_;  // (from, to)
 };
 
 }  // namespace paddock::sim

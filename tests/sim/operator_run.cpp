@@ -48,17 +48,9 @@ RunResult run_operators(const RunOptions& options) {
   const bool has_etcd = has_member_api || !random.one_in(3);
   Deployment site(trace, random, has_etcd, has_member_api);
   const StandingRun standing(options.seed, trace);
-  RunResult result;
-  result.violation = violation_by([&] { operate(site); });
-  if (result.violation && options.tail != nullptr) trace.print_tail(options.tail);
-  result.knobs =
-      has_etcd ? "an operator, with ZooKeeper and etcd clients" : "an operator, with ZooKeeper clients";
-  result.hash = trace.hash();
-  result.virtual_ms = site.world.scheduler.now().ms();
-  result.events = site.world.scheduler.events();
-  result.writes = result.committed = site.history.transactions();
-  result.coverage = site.world.coverage;
-  return result;
+  return site.report(
+      violation_by([&] { operate(site); }), options.tail,
+      has_etcd ? "an operator, with ZooKeeper and etcd clients" : "an operator, with ZooKeeper clients");
 }
 
 }  // namespace paddock::sim

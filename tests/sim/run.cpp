@@ -22,6 +22,7 @@
 #include "tests/sim/slow_run.h"
 #include "tests/sim/standing_run.h"
 #include "tests/sim/state_checker.h"
+#include "tests/sim/voter_change_run.h"
 #include "tests/sim/world.h"
 
 namespace paddock::sim {
@@ -49,6 +50,7 @@ constexpr uint64_t kEngineModeStream = 0x6d6f'6465'0000'0006;
 constexpr Mode kModes[] = {
     {"operators", &RunOptions::operators, "every seed has an operator who changes and restores servers"},
     {"members", &RunOptions::members, "every seed changes members through etcd's API"},
+    {"voter-changes", &RunOptions::voter_changes, "every seed has faults in a first start or an edit of the voters"},
     {"slow", &RunOptions::slow, "every seed has slow links or disks, and no faults"},
     {"etcd", &RunOptions::etcd, "every seed has etcd clients"},
     {"sessions", &RunOptions::sessions, "every seed has sessions that move, fall silent or wait"},
@@ -339,6 +341,7 @@ std::span<const Mode> all_modes() {
 RunResult run(const RunOptions& options) {
   const bool is_free = options.voters == 0 && !options.etcd && !options.outages && !options.memory_faults &&
                        !options.observer_masters && !options.oracle && !options.reconfigurations;
+  if (options.voter_changes) return run_voter_change(options);
   if (options.planned_stops) return run_planned_stop(options);
   if (options.divergence) return run_divergence(options);
   if (options.priorities) return run_priorities(options);

@@ -32,6 +32,7 @@ struct RunOptions {
   bool priorities = false;     // a run of priority_run.h, whatever the seed
   bool promotions = false;     // a run of promotion_run.h, whatever the seed
   bool divergence = false;     // a run of divergence_run.h, whatever the seed
+  bool voter_changes = false;  // a run of voter_change_run.h
   // An ordinary run with these, whatever the seed
   bool observer_masters = false;
   bool oracle = false;

@@ -281,4 +281,18 @@ void Deployment::settle() {
   converge(members);
 }
 
+RunResult Deployment::report(std::optional<Violation> violation, std::FILE* tail,
+                             std::string description) const {
+  if (violation && tail != nullptr) world.trace.print_tail(tail);
+  RunResult result;
+  result.violation = std::move(violation);
+  result.knobs = std::move(description);
+  result.hash = world.trace.hash();
+  result.virtual_ms = world.scheduler.now().ms();
+  result.events = world.scheduler.events();
+  result.writes = result.committed = history.transactions();
+  result.coverage = world.coverage;
+  return result;
+}
+
 }  // namespace paddock::sim

@@ -10,6 +10,7 @@
 
 #include "tests/sim/operator/history_observer.h"
 #include "tests/sim/operator/item_clients.h"
+#include "tests/sim/run.h"
 
 namespace paddock::sim {
 
@@ -91,6 +92,9 @@ class Deployment {
   void await_clients();
   // trouble(), after which all members and clients must recover.
   void settle();
+
+  // The result of the whole run. After a violation, it prints the end of the trace unless `tail` is null.
+  RunResult report(std::optional<Violation> violation, std::FILE* tail, std::string description) const;
 
  private:
   void stop_if_removed(int64_t id);
