@@ -17,11 +17,11 @@ paddock_stage(quick
 # CI adds the next three stages.
 paddock_stage(long
   # The simulators, their checkers, the runs that detect the mutants, and the model
-  sim_checkers recipe_sim peer_sim peer_sim_* mutant_records model model_switches model_runner
+  sim_checkers sim_voter_changes recipe_sim peer_sim peer_sim_* mutant_records model model_switches model_runner
   # Consensus on real servers
   ensemble_stopped ensemble_restarted reconfig_members stalled_leader histories_replaced partition default_failover
   waits running_recovery reused_data_restored reused_data_staging reused_data_trial follower_commit stale_names
-  reused_data_moved duplicate_ids
+  reused_data_moved duplicate_ids growth
   # Storage and memory
   backups stored_formats start_outcomes scrub_readers memory_faults diverged_replicas faults_disks
   memory_returns response_memory slow_senders refusals_short run_as_root tree_import

@@ -115,11 +115,11 @@ void RoleCycle::look(Looking& looking) {
   const std::optional<ServerId> leader = election_.decided();
   if (!leader) return;
   state_.peer_logs.set_own(log_.identity.summary());  // a named successor has skipped the election
-  if (must_recover() || !accept_reported_epoch(looking)) take_role(*leader);
+  if (must_recover(*leader) || !accept_reported_epoch(looking)) take_role(*leader);
 }
 
 void RoleCycle::take_role(ServerId leader) {
-  log_.identity.set_may_have_lost_promises(must_recover());
+  log_.identity.set_may_have_lost_promises(must_recover(leader));
   // A damaged server may vote if it has promised nothing in this cluster, but its log is no base for a DIFF.
   const bool is_damaged = log_.identity.summary().log.state == LogSummary::State::damaged;
   if (is_damaged && log_.disk.last_appended() > Zxid{}) log_.trust.request_snapshot();
@@ -130,7 +130,8 @@ void RoleCycle::take_role(ServerId leader) {
     return become<Leading>(
         transition_for(Reason::elected),
         Leading::Parts{context_, configs_, log_, all.out, all.confirmation, all.link_failures, all.priority,
-                       all.counters, all.oracle, all.peers});
+                       all.counters, all.oracle, all.peers},
+        all.peer_logs.report());
   }
   connects_from_ = context_.now.plus_ms(all.link_failures.delay_ms(leader));
   become<Learning>(
@@ -174,9 +175,10 @@ void RoleCycle::consider_lone_start() {
 }
 
 // Rule "forgotten promises". A server without a vote may have had one in a configuration that it has lost.
-bool RoleCycle::must_recover() const {
+bool RoleCycle::must_recover(ServerId leader) const {
   if (election_.is_unverified()) return false;
   if (election_.abstains() || election_.has_shorter_leader()) return true;
+  if (!context_.is_standalone() && !state_.peer_logs.may_promise_to(leader)) return true;
   return context_.options.reconfig_enabled && !context_.is_voter() && !state_.peer_logs.has_all_promises();
 }
 
@@ -198,8 +200,9 @@ bool RoleCycle::accept_reported_epoch(Looking& looking) {
 void RoleCycle::check_election_result() {
   const bool waits = (leading() && leading()->phase() == Phase::discovery) ||
                      (learning() && learning()->link().is_connecting());
+  const bool recovers = learning() && log_.identity.may_have_lost_promises();
   const bool was_mistaken =
-      context_.is_voter() && log_.identity.is_blank() && election_.has_lost_voting_right();
+      context_.is_voter() && log_.identity.is_blank() && !recovers && election_.has_lost_voting_right();
   if (context_.is_standalone() || !((waits && election_.is_deserted()) || was_mistaken)) return;
   if (leading()) leading()->end().set(was_mistaken ? Reason::vote_was_invalid : Reason::voters_left);
   if (learning()) learning()->end().set(Reason::leader_not_elected);
@@ -326,6 +329,9 @@ void RoleCycle::election_message(ServerId from, const quorum::Notification& mess
   const ReceivedVote vote = read_vote(message);
   take_committed_config(from, message.config, vote);
   if (vote.log) take_pending_config(from, *vote.log);
+  // Former voters are no candidates afterwards, so the votes of this round may be void.
+  if (is_electing() && !is_stopping_ && vote.log && log_.identity.forget_previous_voters_like(*vote.log))
+    start_election();
   find_former_voters(from, message.config, vote);
   // The oracle must not let this server lead alone while the other voter takes part.
   if (is_electing() && configs_.is_voter(from) && message.zxid != kNoVote) {
@@ -450,11 +456,17 @@ void RoleCycle::take_pending_config(ServerId from, const LogSummary& sender) {
 // Rule "intact voters decide". A server without data has no lineage of its own that would list them.
 void RoleCycle::find_former_voters(ServerId from, const std::string& text, const ReceivedVote& vote) {
   const Membership& committed = configs_.committed();
-  const auto observes = [&](const auto& voter) { return committed.is_observer(voter.first); };
-  if (log_.identity.is_blank() && committed.is_voter(from) && vote.log && vote.log->lineage.voters &&
-      std::ranges::any_of(vote.log->lineage.voters->members, observes))
-    configs_.set_previous_voters(*vote.log->lineage.voters);
-  if (configs_.previous_voters() == nullptr || !configs_.find(from)) return;
+  if (log_.identity.is_blank() && configs_.find(from) && vote.log) {
+    const auto has_observer = [&](const Membership& voters) {
+      return std::ranges::any_of(voters.members,
+                                 [&](const auto& voter) { return committed.is_observer(voter.first); });
+    };
+    std::vector<Membership> sets = vote.log->lineage.voter_sets(from);
+    if (!was_standalone(*vote.log) && vote.log->state == LogSummary::State::intact &&
+        std::ranges::any_of(sets, has_observer))
+      configs_.set_previous_voters({std::move(sets)});
+  }
+  if (!configs_.has_previous_voters() || !configs_.find(from)) return;
   const auto theirs = parse_membership(text);
   if (committed.is_observer(from)) configs_.note_files(from, !theirs || theirs->is_voter(from));
   state_.peers[from].has_old_files = theirs && theirs->is_voter(context_.self());

@@ -94,7 +94,7 @@ class RoleCycle {
   bool is_electing() const { return looking() && looking()->is_electing; }
   void start_election();
   void consider_lone_start();
-  bool must_recover() const;
+  bool must_recover(ServerId leader) const;
   bool accept_reported_epoch(Looking& looking);
   // Before an epoch is established
   void check_election_result();

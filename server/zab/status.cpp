@@ -65,7 +65,15 @@ WaitReason EngineStatus::missing_quorum() const {
     const bool counts = last.ballot.vote.zxid != kNoVote && !(is_copy && configs().is_former_voter(id));
     if (configs().is_voter(id)) (counts ? voting : abstaining).insert(id);
   }
-  if (configs().may_begin_epoch(state_.peer_logs.support_of(voting))) return {};
+  const auto support_of = [this](const std::set<ServerId>& electors) {
+    return state_.peer_logs.support_of(electors, state_.context.self());
+  };
+  const Support support = support_of(voting);
+  if (configs().may_begin_epoch(support)) return {};
+  // The empty voters of a bootstrap vote, but count only if all voters take part.
+  for (const ServerId id : support.empty) {
+    if (voting.contains(id) && id != state_.context.self()) abstaining.insert(id);
+  }
   std::set<ServerId> reachable = voting;
   reachable.insert(abstaining.begin(), abstaining.end());
   const auto absent_from = [&](const Membership& members) {
@@ -73,10 +81,12 @@ WaitReason EngineStatus::missing_quorum() const {
     std::erase_if(absent, [&](ServerId id) { return reachable.contains(id); });
     return absent;
   };
-  const Membership* const previous = configs().previous_voters();
-  if (previous != nullptr && !previous->is_quorum(reachable) &&
-      !configs().may_begin_epoch(state_.peer_logs.support_of(reachable)))
-    return {Kind::previous_voters_missing, absent_from(*previous)};
+  std::set<ServerId> missing;
+  for (const Membership* const previous : configs().previous_voters()) {
+    if (!previous->is_quorum(reachable)) missing.merge(absent_from(*previous));
+  }
+  if (!missing.empty() && !configs().may_begin_epoch(support_of(reachable)))
+    return {Kind::previous_voters_missing, missing};
   if (abstaining.empty()) return {};
   if (log_summary().state == LogSummary::State::intact) return {Kind::voters_empty, abstaining};
   return {Kind::first_start, absent_from(configs().committed())};

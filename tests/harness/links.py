@@ -53,6 +53,16 @@ class Link:
         source.close()
 
 
+class SingleUseLink(Link):
+    """Refuses connections as soon as the leader has sent something on one."""
+
+    def relay(self, source, sink):
+        with contextlib.suppress(OSError):
+            if source.getpeername() == self.target and source.recv(1, socket.MSG_PEEK):
+                self.listener.shutdown(socket.SHUT_RDWR)
+        super().relay(source, sink)
+
+
 def route_quorum(ensemble, make_link=Link):
     """Call this before the servers start. Returns the links by the numbers of the learner and the leader."""
     links = {}

@@ -9,7 +9,8 @@ function(paddock_model_test name)
   set_tests_properties(${name} PROPERTIES LABELS model TIMEOUT 7200 RESOURCE_LOCK model)
 endfunction()
 
-paddock_model_test(model three_voters three_voters_and_a_copy joining_voter two_voters two_voters_and_a_copy four_voters)
+paddock_model_test(model three_voters three_voters_and_a_copy joining_voter two_voters two_voters_and_a_copy four_voters
+  "first_start*" "one_to_*" "two_to_*" halves_with_any_file)
 paddock_model_test(model_switches "without_*")
 paddock_model_test(model_long "long_*")
 

@@ -19,6 +19,7 @@ from harness import cases
 from harness.dynamic import DynamicEnsemble
 from harness.ensemble import APACHE, Ensemble, write
 from harness.etcd_entry import EntryCluster
+from harness.links import SingleUseLink, route_quorum
 from harness.servers import free_port
 from histories import HistoryCase
 
@@ -98,6 +99,23 @@ class WaitCase(HistoryCase):
         self.replace_disks(2, copy=copy)  # first, or it could enter an epoch that server 1 misses
         self.ensemble.kill(3)
         self.ensemble.start(2, wait=False)
+
+    def serve_alone(self, number, name):
+        self.configure((number,), voters=())
+        self.write(self.ensemble.start(number)[number], name)
+        self.ensemble[number].terminate()
+        self.configure((number,), voters=self.lines)
+
+    def interrupt_growth(self):
+        """Server 1 grows to three, and dies when only server 2 has entered the first epoch."""
+        self.create()
+        self.serve_alone(1, "kept")
+        route_quorum(self.ensemble, SingleUseLink)
+        self.ensemble.start(1, 2, wait=False)
+        self.ensemble[2].wait_logged("this server has recovered its data")
+        self.ensemble.kill(1, 2)
+        self.configure((1, 2, 3), voters=self.lines)
+        self.ensemble.start(2, 3, wait=False)
 
     # --- What health prints
 
@@ -395,11 +413,17 @@ class Waits(WaitCase):
         self.start_missing(1, 3)
         self.assert_serves()
 
-    def serve_alone(self, number, name):
-        self.configure((number,), voters=())
-        self.fill(number, names={name})
-        self.ensemble[number].terminate()
-        self.configure((number,), voters=self.lines)
+    def test_previous_voters_missing_ends_when_the_server_that_began_to_grow_is_back(self):
+        self.interrupt_growth()
+        self.reach(previous_voters_missing=(2,))
+        self.start_missing(2, 1)
+        self.assert_serves()
+
+    def test_previous_voters_missing_ends_by_force_after_an_interrupted_growth(self):
+        self.interrupt_growth()
+        self.reach(previous_voters_missing=(2,))
+        self.force(2)
+        self.assert_serves()
 
     def test_other_cluster_ends_with_a_quarantine_also_of_a_separate_log(self):
         self.create()

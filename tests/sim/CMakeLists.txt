@@ -31,6 +31,8 @@ paddock_add_test(NAME sim_fixed_seeds COMMAND sim --seeds 1..500)
 set_tests_properties(sim_fixed_seeds PROPERTIES LABELS sim TIMEOUT 1800 COST 100)
 paddock_add_test(NAME sim_memory_faults COMMAND sim --memory-faults --seeds 1..60)
 set_tests_properties(sim_memory_faults PROPERTIES LABELS sim TIMEOUT 1800)
+paddock_add_test(NAME sim_voter_changes COMMAND sim --voter-changes --seeds 1..500)
+set_tests_properties(sim_voter_changes PROPERTIES LABELS sim TIMEOUT 1800)
 
 # 500 seeds that nobody has run before.
 paddock_add_test(NAME sim_new_seeds COMMAND ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/soak" --new 500 --sim $<TARGET_FILE:sim>)

@@ -57,6 +57,15 @@ bool MandateChecker::can_commit_in(uint32_t epoch, const Pending& pending) const
   return is_quorum(pending.before, supporters) && is_quorum(pending.after, supporters);
 }
 
+bool MandateChecker::is_bootstrap(ServerId leader, uint32_t epoch) const {
+  const auto found = candidacies_.find({leader, epoch});
+  if (found == candidacies_.end() || first_voters_.empty() || found->second.own.last != Zxid{}) return false;
+  const Servers electors = electors_of(leader, epoch, found->second);
+  return std::ranges::all_of(first_voters_, [&](ServerId voter) {
+    return electors.contains(voter) || found->second.supporters.contains(voter);
+  });
+}
+
 void MandateChecker::synchronizes(ServerId leader, uint32_t epoch) {
   Candidacy& candidacy = candidacies_[{leader, epoch}];
   if (candidacy.has_mandate) return;
@@ -65,7 +74,7 @@ void MandateChecker::synchronizes(ServerId leader, uint32_t epoch) {
   supported.insert(electors.begin(), electors.end());
   std::erase_if(others, [&](ServerId server) { return electors.contains(server); });
   const bool is_supported = is_quorum_(leader, epoch, supported) && !is_quorum_(leader, epoch, others);
-  require(is_quorum_(leader, epoch, electors) || is_supported, "Z7",
+  require(is_quorum_(leader, epoch, electors) || is_supported || is_bootstrap(leader, epoch), "Z7",
           "s{} synchronises in epoch {}, which {} servers have promised that were not ahead of it",
           leader.value, epoch, electors.size());
   candidacy.has_mandate = true;

@@ -4,7 +4,8 @@
 //   a pending reconfiguration makes a voter may be ahead, if no earlier epoch can have committed that
 //   reconfiguration or can still do so. The leader must prove this from the positions that it is told. The
 //   checker uses none of them: it knows what each disk held when its server left an epoch.
-//   Recovering servers complete that quorum only if the servers that have not promised are no quorum.
+//   Recovering servers complete that quorum only if the servers that have not promised are no quorum,
+//   or if the leader has no transaction and every voter of the first configuration has answered it.
 //   The leader tells learners to serve (UPTODATE) once a quorum of voters holds the epoch's initial history.
 // Promises last: a server that promises, and loses its disk or goes on to a later epoch, has promised all the
 // same. (That what is promised is durable is Z10.)
@@ -54,6 +55,9 @@ class MandateChecker {
   MandateChecker(IsQuorum is_quorum, FindPending find_pending)
       : is_quorum_(std::move(is_quorum)), find_pending_(std::move(find_pending)) {}
 
+  void set_first_voters(Servers voters) { first_voters_ = std::move(voters); }
+  bool is_bootstrap(ServerId leader, uint32_t epoch) const;
+
   // LEADERINFO leaves `leader`.
   void offers(ServerId leader, uint32_t epoch, Standing standing);
   // ACKEPOCH leaves `server`. One that says nothing of its epoch, having promised this one before, is none.
@@ -85,6 +89,7 @@ class MandateChecker {
   FindPending find_pending_;
   std::map<std::pair<ServerId, uint32_t>, Candidacy> candidacies_;
   Servers everyone_;
+  Servers first_voters_;
   std::map<uint32_t, Servers> holding_;
   std::map<ServerId, uint32_t> promised_;                           // the highest epoch
   std::map<std::pair<ServerId, uint32_t>, std::set<Zxid>> left_with_;  // by server and epoch

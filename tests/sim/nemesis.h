@@ -30,7 +30,7 @@ class Nemesis {
   Server* serving_leader();
   // Its data is intact, and it may vote.
   bool is_sound(const Server& server) const;
-  bool may_damage(const Server& server, bool knows_its_loss) const;
+  bool may_damage(const Server& server) const;
   void wipe(Server& server);
   // A reconfiguration has made a lost disk necessary for a quorum, so the ensemble needs an operator.
   bool has_lost_quorum() const;
@@ -68,7 +68,7 @@ class Nemesis {
   void fail_disk();
   void fill_disk();
   // In nemesis_damage.cpp
-  bool can_do_without(const Server& server, bool knows_its_loss) const;
+  bool can_do_without(const Server& server) const;
   bool is_quorum_after_restart(const std::set<ServerId>& servers) const;
   void note_loss(Server& server, const char* kind);
   void rot(Server& server);

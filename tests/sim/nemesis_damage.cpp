@@ -9,19 +9,15 @@
 
 namespace paddock::sim {
 
-// It votes, and a wiped server that hears its vote knows that it was wiped: who has only accepted an epoch
-// says nothing of it in its votes, and together with a wiped server it would begin anew.
+// A server that has entered no epoch counts as empty, whatever it has accepted or logged.
 bool Nemesis::is_sound(const Server& server) const {
   return !world_.damaged.contains(server.id()) && server.disk().durable().epochs.current > 0;
 }
 
-// A server whose disk has rotted knows it, whatever the others say.
-bool Nemesis::can_do_without(const Server& server, bool knows_its_loss) const {
+bool Nemesis::can_do_without(const Server& server) const {
   std::set<ServerId> sound;
   for (const auto& other : world_.servers) {
-    if (other.get() == &server || world_.damaged.contains(other->id())) continue;
-    const store::Epochs& epochs = other->disk().durable().epochs;
-    if (epochs.current > 0 || (knows_its_loss && epochs.accepted > 0)) sound.insert(other->id());
+    if (other.get() != &server && is_sound(*other)) sound.insert(other->id());
   }
   if (!world_.is_quorum(sound)) return false;
   // Without its data, the server knows only the configuration in its file.
@@ -55,9 +51,9 @@ void Nemesis::note_loss(Server& server, const char* kind) {
 }
 
 // Before anything was committed nobody could tell a wiped server from a new one.
-bool Nemesis::may_damage(const Server& server, bool knows_its_loss) const {
+bool Nemesis::may_damage(const Server& server) const {
   const bool has_run = server.disk().durable().epochs.current > 0;
-  return has_run && !world_.rules->chronicle().log().empty() && can_do_without(server, knows_its_loss);
+  return has_run && !world_.rules->chronicle().log().empty() && can_do_without(server);
 }
 
 void Nemesis::wipe(Server& server) {
@@ -81,14 +77,14 @@ void Nemesis::rot(Server& server) {
 
 void Nemesis::wipe_disk() {
   Server& server = any_server();
-  if (!may_damage(server, false)) return;
+  if (!may_damage(server)) return;
   wipe(server);
   bring_back(server, lasting_ns());
 }
 
 void Nemesis::rot_disk() {
   Server& server = any_server();
-  if (!may_damage(server, true)) return;
+  if (!may_damage(server)) return;
   rot(server);
   bring_back(server, lasting_ns());
 }
@@ -111,7 +107,7 @@ void Nemesis::copy_disk() {
   const Server& original = any_server();
   if (is_sound(original)) copies_.push_back(original.disk().durable());
   Server& server = any_server();
-  if (copies_.empty() || !may_damage(server, false)) return;
+  if (copies_.empty() || !may_damage(server)) return;
   mount_copy(server);
   bring_back(server, lasting_ns());
 }

@@ -135,7 +135,7 @@ void Nemesis::forget_commits() {
   const int64_t lasts_ns = lasting_ns();
   world_.scheduler.after_ns(lasts_ns, [this, &follower, staying, rots, lasts_ns] {
     if (stopped_) return;
-    const bool forgets = may_damage(follower, rots);
+    const bool forgets = may_damage(follower);
     if (forgets) {
       world_.coverage.insert("commits are forgotten");
       rots ? rot(follower) : wipe(follower);

@@ -158,7 +158,7 @@ void Outage::break_server(Server& server) {
       if (random_.one_in(2)) server.start();
       return;
     case 5:
-      if (world_.knobs.wipe == 0 || !nemesis_.may_damage(server, false)) return;
+      if (world_.knobs.wipe == 0 || !nemesis_.may_damage(server)) return;
       note("a wiped disk");
       nemesis_.wipe(server);
       return server.start();

@@ -87,7 +87,9 @@ Rules::Rules(World& world)
           int64_t{world.knobs.tick_ms} * (world.knobs.sync_limit_ticks + 2)),
       readmissions_([this](ServerId leader, const std::set<ServerId>& servers) {
         return is_quorum_for(leader, Zxid{INT64_MAX}, servers);
-      }) {}
+      }) {
+  mandates_.set_first_voters(zab::Configs(world.membership).voters_except(ServerId{-1}));
+}
 
 void Rules::note_committed(const Committed& entry) {
   world_.tell("committed {} {} of {:#x}", text(entry.zxid), client::name_of(entry.type), entry.session.value);
@@ -348,6 +350,7 @@ void Rules::packet_sent(Server& server, LinkId link, ServerId peer, const quorum
     if (sync.nameless && type == PacketType::ack_epoch) mandates_.supports(server.id(), peer, sync.epoch, all_servers());
   } else if (type == PacketType::up_to_date && readmissions_.has_asked(server.id(), link) &&
              server.replica()->engine().status().phase() == zab::Phase::synchronization) {
+    if (mandates_.is_bootstrap(server.id(), server.replica()->engine().status().epochs().accepted)) return;
     world_.coverage.insert("an empty voter completes the quorum of discovery");
     return readmissions_.readmits_early(server.id(), link, all_servers());
   } else {

@@ -225,16 +225,20 @@ class VoterChangeRun {
     for (const int64_t id : ids) site_.start(id);
   }
 
+  // If all voters of an edited file are empty, they are a new ensemble.
+  bool is_only_voter_with_data(int64_t id) {
+    return std::any_of(change_.files.begin() + 1, change_.files.end(), [&](const ServerLines& lines) {
+      return std::ranges::none_of(lines.voters,
+                                  [&](int64_t other) { return other != id && has_entered_epoch(other); });
+    });
+  }
+
   // The wiped server meets the servers that are behind. The others fail, at once or after it has heard from
   // them briefly. Their transports then repeat their last notifications, and the next ones are late.
   void wipe_one_of(ServerIds ahead, const ServerIds& behind) {
     const int64_t wiped = site_.any(ahead);
     std::erase(ahead, wiped);
-    // A standalone server's writes are on one disk until another server has them.
-    const auto has_served = [this](int64_t id) { return site_.history.has_served_data(site_.server(id)); };
-    const bool is_only_holder = change_.files.front().members() == ServerIds{wiped} &&
-                                std::ranges::none_of(site_.members_except(wiped), has_served);
-    if (!may_wipe_ || is_only_holder || site_.setups[wiped].is_standalone) return;
+    if (!may_wipe_ || site_.setups[wiped].is_standalone || is_only_voter_with_data(wiped)) return;
     may_wipe_ = false;
     has_wiped_ = true;
     site_.note("wipes a disk");

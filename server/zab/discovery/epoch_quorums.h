@@ -4,7 +4,8 @@
 //   promised   have durably promised to follow no leader of an earlier epoch
 //   synced     have the epoch's initial history on disk
 //
-// In the first two, an empty voter can count under its recovering id (rule "intact voters decide").
+// In the first two, an empty voter can count under its recovering id (rule "empty voters make no promise").
+// So can the leader of a bootstrap.
 //
 // Owner: LeaderDiscovery.
 #pragma once
@@ -25,47 +26,68 @@ inline bool is_epoch_out_of_reach(uint32_t reported, uint32_t own) {
   return reported > own + kLargestLeap || reported >= kLastEpoch;
 }
 
+// What the leader knows or assumes about the data of a server. See Support.
+struct VoterData {
+  bool is_intact = false;
+  bool is_unmoved = false;
+  bool is_blank = false;
+
+  // It adds the server to `support`. `server` may be a recovering id.
+  void add_to(Support& support, ServerId server) const {
+    const ServerId id = is_recovering(server) ? usual_id(server) : server;
+    if (is_recovering(server)) {
+      support.empty.insert(id);
+      if (is_blank) support.blank.insert(id);
+      return;
+    }
+    support.voters.insert(id);
+    if (is_intact) support.intact.insert(id);
+    if (is_unmoved) support.unmoved.insert(id);
+  }
+};
+
 class EpochQuorums {
  public:
+  // `self` is the recovering id if the leader's own promise does not count.
   EpochQuorums(const Configs& configs, ServerId self) : configs_(&configs), self_(self) {}
 
   // FOLLOWERINFO. It is ignored once the epoch is chosen. Requires: accepted <= kLastEpoch.
-  void join(ServerId server, uint32_t accepted) {
+  void join(ServerId server, uint32_t accepted, const VoterData& assumed = {}) {
     if (epoch_) return;
     highest_ = std::max(highest_, accepted);
-    add(joined_, server, accepted > 0);  // only ACKEPOCH shows whether it is a copy
+    assumed.add_to(joined_, server);
     if (is_complete(joined_)) epoch_ = highest_ + 1;
   }
   // Nullopt until a quorum has joined.
   std::optional<uint32_t> epoch() const { return epoch_; }
 
   // ACKEPOCH.
-  void promise(ServerId server, bool is_intact = false) { add(promised_, server, is_intact); }
-  bool has_promise(ServerId server) const { return promised_.voters.contains(server); }
-  bool has_support(ServerId recovering) const { return promised_.empty.contains(usual_id(recovering)); }
+  void promise(ServerId server, const VoterData& data = {}) { data.add_to(promised_, server); }
+  bool has_promise(ServerId server) const { return contains(promised_, server); }
   bool promised() const { return is_complete(promised_); }
   // The ACK of NEWLEADER.
   void note_synced(ServerId server) { synced_.insert(server); }
-  bool synced() const { return synced_.contains(self_) && configs_->is_quorum(synced_); }
+  bool synced() const {
+    return synced_.contains(is_recovering(self_) ? usual_id(self_) : self_) &&
+           configs_->may_establish_epoch(synced_);
+  }
 
   // The server's link has ended. It may return with a wiped disk, and make promises to another leader.
   void forget(ServerId server) {
     for (Support* const support : {&joined_, &promised_}) {
-      support->voters.erase(server);
-      support->intact.erase(server);
-      if (is_recovering(server)) support->empty.erase(usual_id(server));
+      for (auto* const ids : {&support->voters, &support->intact, &support->unmoved}) ids->erase(server);
+      if (!is_recovering(server)) continue;
+      for (auto* const ids : {&support->empty, &support->blank}) ids->erase(usual_id(server));
     }
     synced_.erase(server);
   }
 
  private:
-  static void add(Support& support, ServerId server, bool is_intact) {
-    if (is_recovering(server)) return void(support.empty.insert(usual_id(server)));
-    support.voters.insert(server);
-    if (is_intact) support.intact.insert(server);
+  static bool contains(const Support& support, ServerId server) {
+    return is_recovering(server) ? support.empty.contains(usual_id(server)) : support.voters.contains(server);
   }
   bool is_complete(const Support& support) const {
-    return support.voters.contains(self_) && configs_->may_begin_epoch(support);
+    return contains(support, self_) && configs_->may_begin_epoch(support);
   }
 
   const Configs* configs_;

@@ -21,23 +21,31 @@ LeaderDiscovery::LeaderDiscovery(const Context& context, Configs& configs, Local
 
 // --- Choosing the epoch
 
-void LeaderDiscovery::begin() {
+void LeaderDiscovery::begin(const LogSummary& own) {
+  own_ = own;
+  const bool is_empty = own.state != LogSummary::State::intact && log_.identity.may_have_lost_promises();
+  own_id_ = is_empty ? recovering_id(context_.self()) : context_.self();
   is_open_ = true;
   first_.reset();
   last_progress_ = context_.now;
   inherited_ = InheritedHistory(configs_, context_.self(), log_.position(), context_.options.has_oracle);
-  quorums_ = EpochQuorums(configs_, context_.self());
+  quorums_ = EpochQuorums(configs_, own_id_);
   // A log that predates the epoch file can be ahead of it.
   const store::Epochs& epochs = log_.disk.epochs();
   const uint32_t logged = log_.disk.last_logged().epoch();
-  quorums_.join(context_.self(), std::max({epochs.accepted, epochs.current, logged, context_.skipped_epoch}));
+  const uint32_t accepted = std::max({epochs.accepted, epochs.current, logged, context_.skipped_epoch});
+  quorums_.join(own_id_, accepted, reported_data(own_));
   if (quorums_.epoch()) choose_epoch();
 }
 
 // A learner without a vote raises the epoch, but completes no quorum.
 void LeaderDiscovery::join(Progress& learner, uint32_t accepted) {
   const bool was_chosen = quorums_.epoch().has_value();
-  quorums_.join(takes_part(learner) ? learner.server() : context_.self(), accepted);
+  if (takes_part(learner)) {
+    quorums_.join(learner.server(), accepted, assumed_data(accepted));
+  } else {
+    quorums_.join(own_id_, accepted);
+  }
   if (!was_chosen && quorums_.epoch()) choose_epoch();
   first_ ? invite(learner) : invite_joined();
 }
@@ -45,6 +53,20 @@ void LeaderDiscovery::join(Progress& learner, uint32_t accepted) {
 bool LeaderDiscovery::takes_part(const Progress& learner) const {
   const ServerId server = learner.server();
   return learner.is_voter() || configs_.is_former_voter(server) || is_recovering(server);
+}
+
+// FOLLOWERINFO shows only the accepted epoch. If the assumption is wrong, the promises are no quorum.
+VoterData LeaderDiscovery::assumed_data(uint32_t accepted) const {
+  return {.is_intact = accepted > 0, .is_unmoved = accepted > 0, .is_blank = own_.is_unused()};
+}
+
+// Apache ZooKeeper reports nothing, so its promise is only that of a voter.
+VoterData LeaderDiscovery::reported_data(const std::optional<LogSummary>& log) const {
+  if (!log) return {};
+  return {
+      .is_intact = log->promises == LogSummary::Promises::kept,
+      .is_unmoved = log->state == LogSummary::State::intact && configs_.precedes_change(log->position.epoch),
+      .is_blank = own_.is_unused() && log->is_blank()};
 }
 
 void LeaderDiscovery::choose_epoch() {
@@ -59,14 +81,14 @@ void LeaderDiscovery::choose_epoch() {
 
 void LeaderDiscovery::deliver(const EpochPromise& promise) {
   PADDOCK_CHECK(promise.epoch == epoch_, "epoch {} promised to a leader of {}", promise.epoch, epoch_);
-  quorums_.promise(context_.self(), log_.identity.summary().log.promises == LogSummary::Promises::kept);
+  quorums_.promise(own_id_, reported_data(own_));
   if (quorums_.promised()) is_open_ = false;
   deadline_ = context_.now.plus_ms(std::min(kAwaitedJoinMs, context_.limits.init_ms / 2));
   invite_joined();
 }
 
 void LeaderDiscovery::invite_joined() {
-  if (!quorums_.has_promise(context_.self())) return;
+  if (!quorums_.has_promise(own_id_)) return;
   const bool awaits_voters = std::ranges::any_of(peers_, [this](const auto& entry) {
     const auto& [id, peer] = entry;
     return peer.is_awaited && !peer.is_down && !learners_.of_server(id) &&
@@ -109,13 +131,12 @@ bool LeaderDiscovery::take_promise(const Progress& learner, int32_t current_epoc
   if (current_epoch < 0) return true;
   const ServerId server = learner.server();
   const auto position = log ? log->position : true_position(learner, static_cast<uint32_t>(current_epoch));
-  const bool is_in_time =
-      first_->contains(learner.link()) || configs_.may_begin_epoch({{context_.self(), server}});
+  const bool is_in_time = first_->contains(learner.link()) || configs_.may_begin_epoch({{own_id_, server}});
   ahead_.erase(learner.link());
   if (!position || (!is_in_time && takes_part(learner))) {
     has_uncounted_ = true;
   } else if (is_recovering(server)) {
-    if (log && log->state != LogSummary::State::intact) quorums_.promise(server);
+    take_support(learner, log);
   } else if (inherited_.is_ahead(*position) && !is_excused(learner, *position)) {
     ahead_.insert(learner.link());
     // A new voter waits until the fate of its extra entries is known.
@@ -124,7 +145,7 @@ bool LeaderDiscovery::take_promise(const Progress& learner, int32_t current_epoc
       return false;
     }
   } else if (takes_part(learner) && learner.position() != kNoVote) {
-    quorums_.promise(server, log && log->promises == LogSummary::Promises::kept);
+    quorums_.promise(server, reported_data(log));
     inherited_.add(server, *position);
   }
   judge_learners_ahead();
@@ -137,15 +158,20 @@ bool LeaderDiscovery::take_promise(const Progress& learner, int32_t current_epoc
   return true;
 }
 
-// This server, and those whose ACKEPOCH has arrived. Those with their usual ids are assumed to be intact.
+void LeaderDiscovery::take_support(const Progress& learner, const std::optional<LogSummary>& log) {
+  const bool is_empty = is_recovering(learner.server()) && log && log->state != LogSummary::State::intact;
+  if (is_empty && first_->contains(learner.link())) quorums_.promise(learner.server(), reported_data(log));
+}
+
+// This server, and those whose ACKEPOCH has arrived, with the data that would suit it best.
 Support LeaderDiscovery::answered() const {
-  Support support{{context_.self()}};
+  const VoterData assumed = assumed_data(epoch_);
+  Support support;
+  assumed.add_to(support, own_id_);
   learners_.for_each([&](const Progress& learner) {
-    if (learner.stage() != Progress::Stage::promised || !takes_part(learner)) return;
-    const ServerId server = learner.server();
-    is_recovering(server) ? support.empty.insert(usual_id(server)) : support.voters.insert(server);
+    if (learner.stage() == Progress::Stage::promised && takes_part(learner))
+      assumed.add_to(support, learner.server());
   });
-  support.intact = support.voters;
   return support;
 }
 
@@ -162,7 +188,8 @@ void LeaderDiscovery::forget(const Progress& learner) {
   ahead_.erase(learner.link());
   if (!takes_part(learner)) return;
   const ServerId voter = learner.server();
-  if (is_open_ && quorums_.has_promise(voter)) end_.set(Reason::promise_lost, std::to_string(voter.value));
+  if (is_open_ && !is_recovering(voter) && quorums_.has_promise(voter))
+    end_.set(Reason::promise_lost, std::to_string(voter.value));
   quorums_.forget(voter);
   inherited_.forget(voter);
 }

@@ -13,6 +13,8 @@
 // 4. Promises count together only if all their links had joined before the first LEADERINFO (rule "joined
 //    first"), and only with a true position. If others would complete the quorum, the role ends, and this
 //    server's next attempt waits for them.
+// 5. Whether an empty voter counts depends only on what ACKEPOCH shows, and on this server's own disk (rule
+//    "empty voters make no promise").
 #pragma once
 
 #include <set>
@@ -31,7 +33,8 @@ class LeaderDiscovery {
   LeaderDiscovery(const Context& context, Configs& configs, LocalLog& log, Peers& peers, Learners& learners,
                   RoleEnd& end);
 
-  void begin();
+  // `own`: what this server reports about its data.
+  void begin(const LogSummary& own);
   // A learner has joined. It may also come after the epoch is established.
   void join(Progress& learner, uint32_t accepted);
   // This server's own promise is durable.
@@ -40,6 +43,9 @@ class LeaderDiscovery {
   // Returns false if the learner is ahead and must be disconnected. Requires: is_open().
   [[nodiscard]] bool take_promise(const Progress& learner, int32_t current_epoch,
                                   const std::optional<LogSummary>& log);
+  // The ACKEPOCH of an empty voter. It can also follow discovery, so that the epoch does not depend on the
+  // disk of the voter that has answered first.
+  void take_support(const Progress& learner, const std::optional<LogSummary>& log);
   void tick();
   std::optional<Instant> wake_at() const { return deadline_; }
   // The voter has the epoch's initial history on disk.
@@ -50,7 +56,9 @@ class LeaderDiscovery {
   // No quorum has promised yet.
   bool is_open() const { return is_open_; }
   // Discovery has counted this recovering learner, and the promises prove that this server leads.
-  bool is_supporter(const Progress& learner) const { return quorums_.has_support(learner.server()); }
+  bool is_supporter(const Progress& learner) const {
+    return is_recovering(learner.server()) && quorums_.has_promise(learner.server());
+  }
   bool is_quorum_synced() const { return quorums_.synced(); }
   // 0 until a quorum has joined.
   uint32_t epoch() const { return epoch_; }
@@ -62,6 +70,8 @@ class LeaderDiscovery {
   void invite(Progress& learner);
   bool takes_part(const Progress& learner) const;
   std::optional<Position> true_position(const Progress& learner, uint32_t current_epoch) const;
+  VoterData assumed_data(uint32_t accepted) const;
+  VoterData reported_data(const std::optional<LogSummary>& log) const;
   Support answered() const;
   bool is_new_voter(const Progress& learner) const;
   bool is_excused(const Progress& learner, const Position& position) const;
@@ -75,6 +85,9 @@ class LeaderDiscovery {
   Peers& peers_;
   Learners& learners_;
   RoleEnd& end_;
+  // Both are set by begin().
+  ServerId own_id_ = context_.self();  // the recovering id, if this server is empty and not declared new
+  LogSummary own_;
   EpochQuorums quorums_{configs_, context_.self()};
   InheritedHistory inherited_{configs_, context_.self(), log_.position(), context_.options.has_oracle};
   std::set<LinkId> ahead_;  // their promises count once their extra entries are known to be uncommitted

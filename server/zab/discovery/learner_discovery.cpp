@@ -22,7 +22,10 @@ void LearnerDiscovery::take_leader_info(ServerId leader, const QuorumPacket& pac
       decode_int(packet.data) ? decode_log_summary(packet.data.view().substr(4)) : std::nullopt;
   if (summary) {
     peer_logs_.set_own(log_.identity.summary());
+    const bool was_older = peer_logs_.is_older(leader);
     peer_logs_.take_report(leader, *summary);
+    if (was_older && !is_recovering_ && !peer_logs_.may_promise_to(leader))
+      return end_.set(Reason::left, "it has been upgraded since its last notification");
     if (peer_logs_.is_foreign(leader))
       return end_.set(Reason::data_rejected,
                       "it leads another history (a different cluster) than the one that this server holds");
@@ -33,6 +36,7 @@ void LearnerDiscovery::take_leader_info(ServerId leader, const QuorumPacket& pac
   link_.read_features(packet);
   epoch_ = epoch;
   was_accepted_ = epoch == epochs.accepted;
+  has_joined_early_ = summary && summary->established_epoch != epoch;
   may_count_ = !was_accepted_ && !is_recovering_ && !(summary && summary->established_epoch == epoch);
   const DiskSeq after = was_accepted_ || is_recovering_ ? log_.disk.durable() : log_.accept_epoch(epoch);
   log_.outbox.hold(after, EpochPromise{epoch});
@@ -43,8 +47,9 @@ void LearnerDiscovery::send_ack_epoch(ServerId leader) {
   if (may_count_ && log_.trust.needs_snapshot()) log_.trust.request_tree_from(leader);  // on the next link
   const Zxid position = log_.trust.needs_snapshot() && !may_count_ ? Zxid{} : log_.disk.last_logged();
   const int32_t current = was_accepted_ ? -1 : static_cast<int32_t>(log_.disk.epochs().current);
-  link_.send(encode_ack_epoch(
-      position, current, link_.features().is_paddock ? encode_log_summary(log_.identity.summary().log) : ""));
+  peer_logs_.set_own(log_.identity.summary());
+  link_.send(encode_ack_epoch(position, current,
+                              link_.features().is_paddock ? encode_log_summary(peer_logs_.report()) : ""));
 }
 
 }  // namespace paddock::zab

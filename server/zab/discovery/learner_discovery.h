@@ -9,6 +9,7 @@
 // 3. A leader of a different cluster gets no promise.
 // 4. A promise that the leader may count has the true position. Zxid 0 requests a snapshot, so a server that
 //    needs one rejects the first stream, and requests it when it connects again (rule "true positions").
+// 5. An empty voter makes no promise to a leader that counts empty voters, unless it is declared new.
 #pragma once
 
 #include "server/zab/election/peer_logs.h"
@@ -36,6 +37,8 @@ class LearnerDiscovery {
   void send_ack_epoch(ServerId leader);
 
   bool is_recovering() const { return is_recovering_; }
+  // A Paddock leader had not established the epoch when it sent LEADERINFO.
+  bool has_joined_early() const { return has_joined_early_; }
   // 0 before LEADERINFO.
   uint32_t epoch() const { return epoch_; }
 
@@ -50,6 +53,7 @@ class LearnerDiscovery {
   uint32_t epoch_ = 0;
   bool was_accepted_ = false;  // before this LEADERINFO
   bool may_count_ = false;     // the leader may still need this promise for its quorum
+  bool has_joined_early_ = false;
 };
 
 }  // namespace paddock::zab

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/base/check.h"
+#include "protocol/membership/membership_lines.h"
 
 namespace paddock::zab {
 namespace {
@@ -121,8 +122,7 @@ std::vector<NotificationOut> Election::take_messages() {
   if (messages_.empty()) return {};
   const std::string config = configs_.committed().to_text();
   // Rule "pending voters take part". A version with counter 0 only numbers the first configuration.
-  LogSummary log = peer_logs_.own();
-  log.has_seen_data = peer_logs_.has_seen_data();
+  LogSummary log = peer_logs_.report();
   if ((!decided_ || awaits_epoch_) && configs_.is_pending() &&
       Zxid{configs_.proposed().version}.counter() != 0)
     log.pending_config = configs_.proposed().to_text();
@@ -130,7 +130,7 @@ std::vector<NotificationOut> Election::take_messages() {
   // Two of the largest configurations do not fit into one message, and the receiver would drop the vote.
   constexpr size_t kFixedFieldBytes = 44;
   if (kFixedFieldBytes + config.size() + extension.size() > size_t{quorum::kMaxElectionMessage})
-    extension = encode_log_summary(peer_logs_.own());
+    extension = encode_log_summary(peer_logs_.report());
   for (NotificationOut& each : messages_) {
     each.message.config = config;
     each.message.extension = extension;
@@ -356,7 +356,7 @@ bool Election::lacks_reported_quorum(const std::set<ServerId>& electors) const {
 void Election::decide_if_agreed(Instant now) {
   if (decided_ || !votes()) return;
   const std::set<ServerId> electors = agreeing(&Peer::vote, {vote_});
-  const Support support = peer_logs_.support_of(electors);
+  const Support support = peer_logs_.support_of(electors, vote_.leader);
   if (!configs_.may_lead(vote_.leader) || !configs_.may_begin_epoch(support) ||
       lacks_reported_quorum(electors))
     return settles_at_.reset();
@@ -373,8 +373,10 @@ void Election::decide_if_agreed(Instant now) {
   was_elector_ = true;
   decide(vote_, electors);
   // The epoch may need these voters, which would otherwise learn the result only when they ask again.
-  if (!configs_.is_quorum(electors))
-    std::ranges::for_each(support.empty, [this](ServerId id) { notify(id); });
+  if (configs_.is_quorum(support.voters)) return;
+  for (const ServerId id : support.empty) {
+    if (!electors.contains(id)) notify(id);
+  }
 }
 
 void Election::decide(const Vote& chosen, const std::set<ServerId>& electors) {
@@ -418,22 +420,23 @@ void Election::take_role(ServerId from, const Ballot& ballot, Instant now) {
 }
 
 bool Election::join_if_quorum(BallotField field, const Ballot& ballot, const std::set<ServerId>& followers) {
+  const ServerId leader = ballot.vote.leader;
+  const bool is_empty = abstains() && peer_logs_.own().state != LogSummary::State::intact;
   // Only the leader knows by which configuration it leads.
   const bool is_quorum = configs_.committed().is_quorum(followers) ||
                          configs_.proposed().is_quorum(followers) ||
                          (is_oracle_denied_ && configs_.has_two_voters()) ||
-                         (abstains() && peer_logs_.own().state != LogSummary::State::intact &&
-                          configs_.intersects_every_quorum(configs_.latest(), followers));
+                         (is_empty && (configs_.intersects_every_quorum(configs_.latest(), followers) ||
+                                       peer_logs_.may_be_needed_by(leader, followers)));
   // A leader that does not say itself that it leads may be long gone. Others that name this server may mean
   // its previous process, unless they name its vote of this round.
-  const ServerId leader = ballot.vote.leader;
   const auto& leaders_own = peers_.of(leader).*field;
   const bool is_confirmed = leader == self_ ? votes() && ballot.vote == candidacy()
                                             : leaders_own && leaders_own->state == PeerState::leading;
   if (!is_quorum || !is_confirmed) return false;
   // Empty followers do not know that the previous voters are needed too.
-  if (leader == self_ && configs_.previous_voters() != nullptr &&
-      !configs_.may_begin_epoch(peer_logs_.support_of(followers)))
+  if (leader == self_ && configs_.has_previous_voters() &&
+      !configs_.may_begin_epoch(peer_logs_.support_of(followers, self_)))
     return false;
   const ServerId voted_for = vote_.leader;
   decide(ballot.vote, followers);
@@ -457,7 +460,7 @@ void Election::track_support(ServerId from, const Ballot& ballot) {
   std::set<ServerId> electors =
       peers_.select([](ServerId, const Peer& peer) { return peer.is_elector && !peer.is_down; });
   electors.insert(self_);
-  is_deserted_ = is_deserted_ || !configs_.may_begin_epoch(peer_logs_.support_of(electors));
+  is_deserted_ = is_deserted_ || !configs_.may_begin_epoch(peer_logs_.support_of(electors, self_));
 }
 
 bool Election::is_deserted() const {
@@ -472,7 +475,16 @@ bool Election::is_quorum_without(ServerId candidate, std::set<ServerId> voters) 
     return id == candidate || peers_.of(id).is_down || peers_.of(id).abstains;
   });
   voters.insert(self_);
-  return configs_.is_quorum_for_epoch(voters);
+  // A voter that holds a reported reconfiguration is ahead of the others, and could lead only with a quorum
+  // of that configuration too.
+  if (const Membership* const reported = configs_.reported(); reported && !reported->is_quorum(voters)) {
+    std::erase_if(voters, [&](ServerId id) {
+      const auto& log = peers_.of(id).log;
+      return log && version_in(log->pending_config) == reported->version;
+    });
+  }
+  return configs_.is_quorum_for_epoch(voters) ||
+         (configs_.has_previous_voters() && configs_.may_begin_epoch(peer_logs_.support_of(voters, self_)));
 }
 
 // It doubles with each failure, so that a connection that is only slow succeeds in the end.

@@ -7,8 +7,8 @@
 // Invariants
 // 1. The round never decreases.
 // 2. It decides on a leader that a quorum of this round's votes names, or that a quorum already follows, with
-//    this server and the leader itself counted. See set_oracle_denied() and rule "intact voters decide" for
-//    the exceptions.
+//    this server and the leader itself counted. See set_oracle_denied() and rule "empty voters make no
+//    promise" for the exceptions.
 // 3. It adopts a vote only if eligibility() has no objection.
 // 4. No input makes two servers answer each other endlessly.
 #pragma once

@@ -56,12 +56,6 @@ bool has_bootstrapped_beside(const LocalSummary& own, const LogSummary& holder) 
          holder.lineage.name() != lineage.name();
 }
 
-// A forced recovery on `forced` has given up whatever the voters of `log` have promised. Only that gives a
-// version to a lineage without voters.
-bool is_superseded(const LogSummary& log, const LogSummary& forced) {
-  return was_standalone(forced) && forced.lineage.voters->version > log.position.zxid.value;
-}
-
 }  // namespace
 
 // --- Reports
@@ -71,6 +65,13 @@ void PeerLogs::set_own(LocalSummary own) {
   own_ = std::move(own);
   if (is_same) return;
   for (auto& [id, peer] : peers_) peer.is_foreign = peer.log && are_different_clusters(own_.log, *peer.log);
+}
+
+LogSummary PeerLogs::report() const {
+  LogSummary log = own_.log;
+  log.has_seen_data = has_seen_data();
+  log.is_declared_new = is_declared_new();
+  return log;
 }
 
 void PeerLogs::take_vote(ServerId from, const ReceivedVote& vote) {
@@ -162,13 +163,6 @@ bool PeerLogs::may_have_served(const LogSummary& log, ServerId holder, ServerId 
   return voters->members.empty() ? holder == server : voters->is_voter(server);
 }
 
-// The report does not list the voters that the last reconfiguration has added.
-bool PeerLogs::predates_config(const LogSummary& log) const {
-  const Zxid version{configs_.committed().version};
-  const auto& voters = log.lineage.voters;
-  return version.counter() != 0 && voters && !voters->members.empty() && voters->version < version.value;
-}
-
 bool PeerLogs::are_of_different_clusters(const std::set<ServerId>& servers) const {
   return std::ranges::any_of(servers, [&](ServerId one) {
     return std::ranges::any_of(servers, [&](ServerId other) {
@@ -195,7 +189,7 @@ bool PeerLogs::nobody_has_written() const {
     if (!has_data(id)) return false;
     const LogSummary& log = *peers_.of(id).log;
     const bool is_trusted = !log.lineage.empty() || (own_.has_promises && !configs_.may_lead(id));
-    return is_trusted && log.position.zxid == Zxid{} && log.committed == Zxid{} && log.established_epoch == 0;
+    return is_trusted && log.is_unused();
   });
 }
 
@@ -216,11 +210,30 @@ std::set<ServerId> PeerLogs::unconfirmed_voters() const {
   });
 }
 
-bool PeerLogs::awaits_confirmation() const {
-  if (own_.log.state != State::empty || !nobody_has_written()) return false;
-  const bool may_skip_voters =
-      (own_.may_bootstrap && !own_.asks_first) || (has_tried_voters_ && could_bootstrap_alone());
-  return !may_skip_voters && !unconfirmed_voters().empty();
+bool PeerLogs::may_skip_voters() const {
+  return (own_.may_bootstrap && !own_.asks_first) || (has_tried_voters_ && could_bootstrap_alone());
+}
+
+// This server has promised the first epoch of such a start, and only others have entered it.
+bool PeerLogs::continues_lone_start() const {
+  const std::set<ServerId> holders = voters_with_data();
+  return own_.has_promises && !holders.empty() && std::ranges::all_of(holders, [this](ServerId id) {
+           const LogSummary& log = *peers_.of(id).log;
+           return log.lineage.began_alone && log.position.zxid == Zxid{};
+         });
+}
+
+bool PeerLogs::is_declared_new() const {
+  return own_.log.state == State::empty && (may_skip_voters() || continues_lone_start());
+}
+
+// A bootstrap needs every voter in discovery, so an earlier report is not enough.
+std::set<ServerId> PeerLogs::awaited_by_bootstrap() const {
+  if (awaits_confirmation()) return unconfirmed_voters();
+  if (own_.log.state != State::empty || !nobody_has_written() || is_declared_new()) return {};
+  std::set<ServerId> absent = configs_.voters_except(self_);
+  std::erase_if(absent, [this](ServerId id) { return peers_.of(id).is_current; });
+  return absent;
 }
 
 std::set<ServerId> PeerLogs::skipped_voters() const {
@@ -286,34 +299,54 @@ ElectionRole PeerLogs::election_role() const {
     if (own_.has_promises) return abstainer;
   }
   const bool is_empty = own_.log.state == State::empty;
-  // Rule 9. Until an election has a result, a vote is harmless, and is the report that the others await.
-  if (has_heard_result_ && !own_.has_promises && awaits_confirmation()) return abstainer;
+  if (distrusts_result()) return abstainer;
   if (is_empty && nobody_has_written()) return candidate;
   const std::set<ServerId> holders = voters_with_data();
   if (holders.empty()) return is_empty && own_.may_bootstrap && !own_.asks_first ? candidate : abstainer;
-  const bool may_have_forgotten = !own_.has_promises && std::ranges::any_of(holders, [&](ServerId id) {
-    const LogSummary& log = *peers_.of(id).log;
-    const auto supersedes = [&](ServerId other) {
-      return peers_.of(other).is_current && is_superseded(log, *peers_.of(other).log);
-    };
-    return (may_have_served(log, id, self_) || predates_config(log)) &&
-           std::ranges::none_of(holders, supersedes);
-  });
-  return may_have_forgotten || are_of_different_clusters(holders) ? abstainer : supporter;
+  if (are_of_different_clusters(holders)) return abstainer;
+  return continues_lone_start() || takes_itself_for_new(holders) ? supporter : abstainer;
 }
 
-Support PeerLogs::support_of(const std::set<ServerId>& electors) const {
-  Support support{electors};
-  support.intact = reporters([&](ServerId id, const LogSummary& log) {
-    return electors.contains(id) && log.promises == LogSummary::Promises::kept;
-  });
-  if (electors.contains(self_) && own_.log.promises == LogSummary::Promises::kept)
-    support.intact.insert(self_);
-  support.empty = reporters([this](ServerId id, const LogSummary& log) {
+bool PeerLogs::may_promise_to(ServerId leader) const {
+  return own_.log.state == State::intact || !configs_.is_voter(self_) || is_declared_new() ||
+         is_older(leader);
+}
+
+bool PeerLogs::may_be_needed_by(ServerId leader, const std::set<ServerId>& followers) const {
+  if (!has_data(leader) || is_older(leader) || are_of_different_clusters(voters_with_data())) return false;
+  const std::vector<Membership> sets = peers_.of(leader).log->lineage.voter_sets(leader);
+  if (sets.empty() || same_voters(sets.front(), configs_.committed())) return false;
+  return !sets.front().is_voter(self_) || sets.front().is_quorum(followers);
+}
+
+Support PeerLogs::support_of(const std::set<ServerId>& electors, ServerId candidate) const {
+  const std::optional<LogSummary> own = report();
+  const auto log_of = [&](ServerId id) -> const auto& {
+    return id == self_ ? own : peers_.of(id).log;
+  };
+  const bool counts_empty_voters = !is_older(candidate);
+  Support support;
+  for (const ServerId id : electors) {
+    const std::optional<LogSummary>& log = log_of(id);
+    const bool has_log = log && log->state == State::intact;
+    const bool promises = !log || has_log || !log->counts_empty_voters || log->is_declared_new;
+    (promises || !counts_empty_voters ? support.voters : support.empty).insert(id);
+    if (log && log->promises == LogSummary::Promises::kept) support.intact.insert(id);
+    const bool may_vouch =
+        counts_empty_voters && has_log && log->promises != LogSummary::Promises::unreported;
+    if (may_vouch && configs_.precedes_change(log->position.epoch)) support.unmoved.insert(id);
+  }
+  support.empty.merge(reporters([this](ServerId id, const LogSummary& log) {
     const Peer& peer = peers_.of(id);
     return log.state != State::intact && log.promises == LogSummary::Promises::lost && peer.abstains &&
            peer.is_current && !peer.is_foreign;
+  }));
+  // The other voters of a bootstrap join a candidate that a quorum follows.
+  if (!log_of(candidate) || !log_of(candidate)->is_unused() || !configs_.is_quorum(electors)) return support;
+  support.blank = reporters([&](ServerId id, const LogSummary& log) {
+    return log.is_blank() && (peers_.of(id).is_current || electors.contains(id));
   });
+  if (own->is_blank()) support.blank.insert(self_);
   return support;
 }
 
@@ -327,9 +360,12 @@ WaitReason PeerLogs::wait_reason() const {
   const bool is_voter = configs_.is_voter(self_);
   if (own_.log.state == State::intact) return is_voter ? wait_reason_with_data() : WaitReason{};
   const Kind start = could_bootstrap_alone() ? Kind::lone_start : Kind::first_start;
-  if (is_voter && awaits_confirmation()) return {start, unconfirmed_voters()};
-  if (is_voter ? election_role() == ElectionRole::candidate : nobody_has_written()) return {};
   const std::set<ServerId> holders = voters_with_data();
+  const std::set<ServerId> awaited = is_voter ? awaited_by_bootstrap() : std::set<ServerId>{};
+  // The file `initialize` is no way out once a voter has entered the first epoch.
+  if (!awaited.empty() && (holders.empty() || awaits_confirmation())) return {start, awaited};
+  if (is_voter ? awaited.empty() && election_role() == ElectionRole::candidate : nobody_has_written())
+    return {};
   if (!holders.empty())
     return {are_of_different_clusters(holders) ? Kind::two_clusters : Kind::data_elsewhere, holders};
   if (const auto damaged = reporters(shows_data); own_.may_bootstrap && !damaged.empty())

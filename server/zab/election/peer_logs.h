@@ -7,8 +7,7 @@
 // 1. Empty servers bootstrap a cluster when every voter has reported that it is empty. An epoch without a
 //    transaction counts as empty. A server that may bootstrap alone first tries the others, and does not if
 //    one of them has data or has rejected its address (rule "first history").
-// 2. If a voter has data, an empty server votes only for such voters. If it may have been one of them, it
-//    abstains (rule "forgotten promises").
+// 2. If a voter has data, an empty server abstains (rule "empty voters make no promise").
 // 3. A server whose directory is a copy, or has one, abstains until all voters have reported. It then votes
 //    for no candidate with less than the longest log (rule "copied directories"). After a forced recovery, it
 //    waits only for that server.
@@ -21,11 +20,9 @@
 // 7. An empty server that has heard of a voter with data never bootstraps, and neither does one to which it
 //    reports that. Only the former remembers it, so that servers can be wiped one at a time (rule "first
 //    history"). The host stores it, and returns it in store::Recovered.
-// 8. A repeated notification can predate all of its sender's data. An empty server therefore completes an
-//    election under rule 1 only when each Paddock voter has sent a report that counts under rule 4.
-// 9. Nor does it take the result from others, which may have counted its vote without that check. Once a
-//    voter has reported that it leads or follows, this server abstains until it has those reports. One that
-//    has promised an epoch has had them before.
+// 8. Under Apache ZooKeeper, or Paddock up to 0.6.0, an empty server must guess from the reports whether it
+// is
+//    new. older_candidates.cpp has these exceptions to rules 1 and 2.
 #pragma once
 
 #include <functional>
@@ -50,8 +47,12 @@ class PeerLogs {
 
   void set_own(LocalSummary own);
   const LogSummary& own() const { return own_.log; }
+  // The same with the conclusions that other servers need.
+  LogSummary report() const;
   // The directory is neither empty, damaged nor a copy.
-  bool has_all_promises() const { return own_.has_promises && !own_.is_copy; }
+  bool has_all_promises() const {
+    return own_.log.state == LogSummary::State::intact && own_.has_promises && !own_.is_copy;
+  }
 
   // --- Reports
   void note_connected(ServerId server) { peers_[server].may_repeat = true; }
@@ -72,8 +73,14 @@ class PeerLogs {
 
   // --- Conclusions
   ElectionRole election_role() const;
-  // Adds what the reports say about these electors, and the connected voters that abstain without data.
-  Support support_of(const std::set<ServerId>& electors) const;
+  // What discovery would find if `candidate` led these electors, and the connected voters that abstain
+  // without data.
+  Support support_of(const std::set<ServerId>& electors, ServerId candidate) const;
+  // False: this server can only recover from that leader, even if it has voted for it.
+  bool may_promise_to(ServerId leader) const;
+  // The leader may need this empty server for the first epoch of changed voters, although its followers are
+  // no quorum of those.
+  bool may_be_needed_by(ServerId leader, const std::set<ServerId>& followers) const;
   // Rule 3: a candidate with less gets no vote.
   Position least_to_vote_for() const;
   // Rule 5. Returns 0 unless this directory is a copy.
@@ -84,8 +91,10 @@ class PeerLogs {
   bool has_seen_data() const { return has_seen_data_ && own_.log.state != LogSummary::State::intact; }
   // The id under which the server's directory was last used, if that is known.
   std::optional<ServerId> owner_of(ServerId server) const;
-  // Rule 8: the voters whose only reports may be old, and whether the election must wait for them.
+  // The Paddock voters whose only reports may be repetitions.
   std::set<ServerId> unconfirmed_voters() const;
+  // Rule 8: whether a server has such a release, and whether the election must wait for unconfirmed_voters().
+  bool is_older(ServerId server) const;
   bool awaits_confirmation() const;
   // If this server would bootstrap alone: the voters that have not reported an empty directory.
   std::set<ServerId> skipped_voters() const;
@@ -102,14 +111,21 @@ class PeerLogs {
   }
   void outdate_reports();
   bool may_have_served(const LogSummary& log, ServerId holder, ServerId server) const;
-  bool predates_config(const LogSummary& log) const;
   std::set<ServerId> witnesses_of_data() const;
   bool nobody_has_written() const;
   bool could_bootstrap_alone() const;
+  bool may_skip_voters() const;
+  bool continues_lone_start() const;
+  bool is_declared_new() const;
+  std::set<ServerId> awaited_by_bootstrap() const;
   bool is_or_has_copy() const;
   std::set<ServerId> awaited_by_copy() const;
   bool are_of_different_clusters(const std::set<ServerId>& servers) const;
   WaitReason wait_reason_with_data() const;
+  // Rule 8
+  bool predates_config(const LogSummary& log) const;
+  bool takes_itself_for_new(const std::set<ServerId>& holders) const;
+  bool distrusts_result() const;
 
   const Configs& configs_;
   Peers& peers_;
@@ -119,7 +135,8 @@ class PeerLogs {
   uint32_t highest_accepted_epoch_ = 0;  // in the reports that a copy waits for
   bool has_tried_voters_ = false;
   bool has_seen_data_ = false;
-  bool has_heard_result_ = false;  // rule 9; never reset, or the same candidate would be elected again
+  bool has_heard_result_ =
+      false;  // a voter has had a leader; never reset, or the same candidate would be elected again
 };
 
 }  // namespace paddock::zab

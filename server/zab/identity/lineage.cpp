@@ -1,6 +1,7 @@
-// Encoded: version:byte flags:byte [voters] [owner:long] marks, where
-//   voters = version:long hierarchical:bool count:int (id:long group:long weight:long)*
-//   marks  = count:int (epoch:int token:long previous_zxid:long)*
+// Encoded: version:byte flags:byte [voters] [owner:long] marks [previous], where
+//   voters   = version:long hierarchical:bool count:int (id:long group:long weight:long)*
+//   marks    = count:int (epoch:int token:long previous_zxid:long)*
+//   previous = changed_in:int count:int voters*
 #include "server/zab/identity/lineage.h"
 
 #include <fmt/format.h>
@@ -9,6 +10,7 @@
 
 #include "protocol/jute/reader.h"
 #include "protocol/jute/writer.h"
+#include "protocol/membership/membership.h"
 
 namespace paddock::zab {
 namespace {
@@ -20,6 +22,7 @@ constexpr uint8_t kHasOwner = 4;
 constexpr uint8_t kBeganAlone = 8;  // earlier versions ignore it
 constexpr size_t kVoterBytes = 24;
 constexpr size_t kMarkBytes = 20;
+constexpr size_t kLeastVotersBytes = 13;
 
 // Fails the reader if the remaining bytes cannot hold that many items.
 size_t read_count(jute::Reader& reader, size_t item_bytes) {
@@ -73,7 +76,21 @@ Lineage Lineage::followed_by(const EpochMark& next, uint32_t logged_epoch, const
   following.marks.push_back(next);
   if (following.marks.size() > kMaxMarks) following.marks.erase(following.marks.begin() + 1);
   following.voters = without_addresses(members);
+  following.previous = {};
   return following;
+}
+
+std::vector<Membership> Lineage::voter_sets(ServerId holder) const {
+  if (!voters) return {};
+  if (voters->members.empty()) {
+    Membership alone = without_addresses(membership_of_one(holder));
+    alone.version = voters->version;
+    return {alone};
+  }
+  std::vector<Membership> sets = previous.sets;
+  if (std::ranges::none_of(sets, [this](const Membership& each) { return same_voters(each, *voters); }))
+    sets.push_back(*voters);
+  return sets;
 }
 
 std::string Lineage::name() const {
@@ -102,6 +119,19 @@ bool same_voters(const Membership& a, const Membership& b) {
 std::string encode_lineage(const Lineage& lineage) {
   std::string bytes;
   jute::Writer writer(bytes);
+  write_lineage(writer, lineage);
+  if (!lineage.previous.sets.empty()) write_previous_voters(writer, lineage.previous);
+  return bytes;
+}
+
+Lineage decode_lineage(std::string_view bytes) {
+  jute::Reader reader(bytes);
+  Lineage lineage = read_lineage(reader);
+  if (reader.ok() && reader.remaining() > 0) lineage.previous = read_previous_voters(reader);
+  return lineage;
+}
+
+void write_lineage(jute::Writer& writer, const Lineage& lineage) {
   writer.write_byte(kLineageVersion);
   writer.write_byte(static_cast<uint8_t>((lineage.has_first_epoch ? kHasFirstEpoch : 0) |
                                          (lineage.voters ? kHasVoters : 0) | (lineage.owner ? kHasOwner : 0) |
@@ -114,12 +144,6 @@ std::string encode_lineage(const Lineage& lineage) {
     writer.write_long(static_cast<int64_t>(mark.token));
     writer.write_long(mark.previous_zxid.value);
   }
-  return bytes;
-}
-
-Lineage decode_lineage(std::string_view bytes) {
-  jute::Reader reader(bytes);
-  return read_lineage(reader);
 }
 
 Lineage read_lineage(jute::Reader& reader) {
@@ -143,6 +167,20 @@ Lineage read_lineage(jute::Reader& reader) {
     lineage.marks.push_back(mark);
   }
   return reader.ok() ? lineage : Lineage{};
+}
+
+void write_previous_voters(jute::Writer& writer, const PreviousVoters& previous) {
+  writer.write_int(static_cast<int32_t>(previous.changed_in));
+  writer.write_int(static_cast<int32_t>(previous.sets.size()));
+  for (const Membership& voters : previous.sets) write_voters(writer, voters);
+}
+
+PreviousVoters read_previous_voters(jute::Reader& reader) {
+  PreviousVoters previous;
+  previous.changed_in = static_cast<uint32_t>(reader.read_int());
+  for (size_t left = read_count(reader, kLeastVotersBytes); left > 0; --left)
+    previous.sets.push_back(read_voters(reader));
+  return reader.ok() && !previous.sets.empty() ? previous : PreviousVoters{};
 }
 
 }  // namespace paddock::zab

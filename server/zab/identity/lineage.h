@@ -12,6 +12,7 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/jute/reader.h"
+#include "protocol/jute/writer.h"
 #include "protocol/membership/membership.h"
 
 namespace paddock::zab {
@@ -23,6 +24,15 @@ struct EpochMark {
   uint64_t token = 0;             // 0: unknown, because the leader reported no lineage
   Zxid previous_zxid = kUnknown;  // the last transaction before the epoch
   friend bool operator==(const EpochMark&, const EpochMark&) = default;
+};
+
+// The voters that an epoch needs beside its own, after an operator has edited the server.N lines (rule
+// "previous voters enter").
+struct PreviousVoters {
+  // The voters of the last epoch that is known to be established, and then those of later attempts.
+  std::vector<Membership> sets;
+  uint32_t changed_in = 0;  // a server in an earlier epoch has entered none of those attempts
+  friend bool operator==(const PreviousVoters&, const PreviousVoters&) = default;
 };
 
 struct Lineage {
@@ -37,12 +47,17 @@ struct Lineage {
   std::vector<EpochMark> marks;  // ascending
   // The cluster began before every voter had reported an empty directory. Its first mark is never removed.
   bool began_alone = false;
+  // Empty once the last epoch is known to be established. Releases up to 0.6.0 ignore it.
+  PreviousVoters previous = {};
 
   // The first known token in hexadecimal, or empty.
   std::string name() const;
   // An empty lineage contradicts no other.
   bool empty() const { return !voters && !owner && marks.empty(); }
-  // The lineage of the next epoch. It drops the marks after `logged_epoch`, which have no transaction here.
+  // `previous.sets`, and then the voters of the last epoch. Standalone data has the one voter `holder`.
+  std::vector<Membership> voter_sets(ServerId holder) const;
+  // The lineage of the next epoch, without previous voters. It drops the marks after `logged_epoch`, which
+  // have no transaction here.
   Lineage followed_by(const EpochMark& next, uint32_t logged_epoch, const Membership& members) const;
   friend bool operator==(const Lineage&, const Lineage&) = default;
 };
@@ -55,7 +70,12 @@ bool same_voters(const Membership& a, const Membership& b);
 std::string encode_lineage(const Lineage& lineage);
 // Returns an empty lineage for malformed input.
 Lineage decode_lineage(std::string_view bytes);
-// The same for a lineage that other fields follow. Malformed input also fails `reader`.
+
+// The two parts of that encoding. In a message, fields that older releases read stand between them. Malformed
+// input gives an empty result, and fails `reader`.
+void write_lineage(jute::Writer& writer, const Lineage& lineage);
 Lineage read_lineage(jute::Reader& reader);
+void write_previous_voters(jute::Writer& writer, const PreviousVoters& previous);
+PreviousVoters read_previous_voters(jute::Reader& reader);
 
 }  // namespace paddock::zab

@@ -21,19 +21,21 @@ LocalIdentity::LocalIdentity(const Parts& parts, const store::Recovered& recover
   publish_previous_voters();
 }
 
-// A server accepts an epoch before it logs anything, except a standalone Apache server, which writes in epoch
-// 0. A recovering server stores its epoch last, so a crash during recovery also leaves a log without one.
+// Only a standalone Apache server has a whole log without a current epoch, because it writes in epoch 0. Any
+// other is left from an interrupted first synchronization, and may lack what this server has acknowledged.
 LogSummary::State LocalIdentity::state() const {
   using State = LogSummary::State;
   const store::Epochs& epochs = disk_.epochs();
   const Zxid logged = disk_.last_logged();
   const bool is_unused_standalone = has_standalone_lineage() && logged == Zxid{} && !is_damaged_;
   if (is_unused_standalone && !context_.is_standalone()) return State::empty;
+  if (is_disowned() && !context_.is_standalone())
+    return logged == Zxid{} && !is_damaged_ ? State::empty : State::damaged;
   if (epochs.current > 0 || (context_.is_standalone() && logged > Zxid{})) return State::intact;
   if (is_damaged_) return State::damaged;
   if (logged == Zxid{}) return State::empty;
   const bool was_apache_standalone = logged.epoch() == 0 && has_standalone_lineage();
-  return epochs.accepted > 0 || was_apache_standalone ? State::intact : State::damaged;
+  return was_apache_standalone ? State::intact : State::damaged;
 }
 
 // A standalone server acknowledges a write once it is durable, and records the commit point only later.
@@ -45,8 +47,9 @@ bool LocalIdentity::has_standalone_log() const {
 
 bool LocalIdentity::has_promises(LogSummary::State state) const {
   if (context_.is_standalone()) return true;  // no other server could have more
-  if (state == LogSummary::State::damaged) return false;
-  if (state == LogSummary::State::empty) return !is_copy_ && disk_.epochs().accepted > disk_.epochs().current;
+  if (state == LogSummary::State::damaged && is_damaged_) return false;
+  if (state != LogSummary::State::intact)
+    return !is_copy_ && disk_.epochs().accepted > disk_.epochs().current;
   // A copy of another voter's directory has the promises of that voter.
   const bool is_of_another = lineage_.owner && *lineage_.owner != context_.self();
   return !is_of_another || !lineage_.voters || !lineage_.voters->is_voter(context_.self());
@@ -72,9 +75,32 @@ LocalSummary LocalIdentity::summary() const {
   const bool has_own_promises = has_promises(log.state);
   const bool has_kept = log.state == LogSummary::State::intact && has_own_promises && !is_copy_;
   log.promises = has_kept ? LogSummary::Promises::kept : LogSummary::Promises::lost;
+  log.counts_empty_voters = true;
   return {std::move(log), has_own_promises,
           may_bootstrap_, knows_members_ || context_.is_standalone(),
           is_copy_,       context_.options.asks_before_bootstrap};
+}
+
+bool LocalIdentity::forget_previous_voters() {
+  if (lineage_.previous.sets.empty()) return false;
+  lineage_.previous = next_lineage_.previous = {};
+  publish_previous_voters();
+  return true;
+}
+
+bool LocalIdentity::forget_previous_voters_like(const LogSummary& other) {
+  const Lineage& theirs = other.lineage;
+  const bool has_same_epoch =
+      !theirs.marks.empty() && !lineage_.marks.empty() && theirs.marks.back() == lineage_.marks.back();
+  return other.counts_empty_voters && has_same_epoch && theirs.previous.sets.empty() &&
+         forget_previous_voters();
+}
+
+bool LocalIdentity::disown_standalone_data(Zxid received) {
+  const bool would_look_intact = disk_.epochs().current > 0 || received.epoch() == 0;
+  if (!has_standalone_lineage() || !would_look_intact || state() == LogSummary::State::intact) return false;
+  lineage_ = {.voters = std::nullopt, .owner = context_.self(), .marks = {}};
+  return true;
 }
 
 void LocalIdentity::distrust_members() {
@@ -100,6 +126,9 @@ void LocalIdentity::lead_epoch(uint32_t epoch) {
                                        context_.is_standalone() ? Membership{} : configs_.proposed());
   next_lineage_.owner.reset();
   if (!context_.is_standalone()) next_lineage_.owner = context_.self();
+  if (state() == LogSummary::State::intact) next_lineage_.previous.sets = configs_.previous_voters_to_store();
+  if (!next_lineage_.previous.sets.empty())
+    next_lineage_.previous.changed_in = lineage_.previous.sets.empty() ? epoch : lineage_.previous.changed_in;
   if (about_to_skip_.empty()) return;
   next_lineage_.began_alone = true;
   bootstrapped_without_ = std::exchange(about_to_skip_, {});
@@ -156,12 +185,13 @@ void LocalIdentity::publish_previous_voters() {
   if (!lineage_.voters || context_.is_standalone()) return;
   // No other server knows a standalone one as a voter, and a new server counts as standalone.
   configs_.note_files(context_.self(), has_standalone_lineage());
-  configs_.set_previous_voters(has_standalone_lineage() ? membership_of_one(context_.self())
-                                                        : *lineage_.voters);
+  PreviousVoters previous{lineage_.voter_sets(context_.self()), lineage_.previous.changed_in};
+  if (lineage_.previous.sets.empty()) previous.changed_in = disk_.epochs().current + 1;
   // The lineage has the voters with which the epoch began, and lacks its reconfigurations.
   const std::optional<Membership>& foreign = context_.options.foreign_config;
   if (foreign && !has_standalone_lineage() && Zxid{foreign->version}.epoch() >= disk_.epochs().current)
-    configs_.set_previous_voters(without_addresses(*foreign));
+    previous.sets = {without_addresses(*foreign)};
+  configs_.set_previous_voters(std::move(previous));
 }
 
 }  // namespace paddock::zab

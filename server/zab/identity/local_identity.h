@@ -6,6 +6,8 @@
 // 1. lineage() is that of the durable current epoch. next_lineage() replaces it when the next one is durable.
 // 2. A server that may have lost a promise makes none until a leader has synchronized it (rule "forgotten
 //    promises"). The same holds after a configuration that it cannot parse, because its quorum is outdated.
+// 3. The lineage keeps the previous voters until its epoch is known to be established (rule "previous voters
+//    enter"). Configs has the same ones.
 #pragma once
 
 #include <optional>
@@ -46,6 +48,15 @@ class LocalIdentity {
   bool is_blank() const { return disk_.epochs() == store::Epochs{} && disk_.last_logged() == Zxid{}; }
   void note_established(uint32_t epoch) { established_ = std::max(established_, epoch); }
 
+  // --- These return true if they have changed lineage().
+  // The current epoch is established.
+  [[nodiscard]] bool forget_previous_voters();
+  // The same, if the report of another server shows that.
+  [[nodiscard]] bool forget_previous_voters_like(const LogSummary& other);
+  // A leader's data is about to be written. An empty directory counts as a standalone server's, and a part of
+  // that data must not.
+  [[nodiscard]] bool disown_standalone_data(Zxid received);
+
   // --- Promises
   bool may_have_lost_promises() const { return may_have_lost_promises_; }
   // Each election decides this again, from the reports of the other voters.
@@ -81,6 +92,7 @@ class LocalIdentity {
  private:
   LogSummary::State state() const;
   bool has_standalone_lineage() const { return lineage_.voters && lineage_.voters->members.empty(); }
+  bool is_disowned() const { return lineage_.owner && !lineage_.voters && lineage_.marks.empty(); }
   bool has_standalone_log() const;
   bool has_promises(LogSummary::State state) const;
   void publish_previous_voters();

@@ -9,6 +9,8 @@ namespace paddock::zab {
 namespace {
 
 constexpr int32_t kMagic = 0x504b4831;  // "PKH1"
+constexpr uint8_t kCountsEmptyVoters = 1;
+constexpr uint8_t kIsDeclaredNew = 2;
 
 // An epoch without a commit may never have been established, so others may have continued without it.
 bool is_proven(const EpochMark& mark, const LogSummary& log) {
@@ -127,6 +129,11 @@ bool was_standalone(const LogSummary& log) {
   return log.state == LogSummary::State::intact && voters && voters->members.empty();
 }
 
+// Only a forced recovery gives a version to a lineage without voters.
+bool is_superseded(const LogSummary& log, const LogSummary& forced) {
+  return was_standalone(forced) && forced.lineage.voters->version > log.position.zxid.value;
+}
+
 bool are_different_clusters(const LogSummary& a, const LogSummary& b) {
   if (is_new_beside(a, b) || is_new_beside(b, a)) return true;
   if (a.state != LogSummary::State::intact || b.state != LogSummary::State::intact) return false;
@@ -147,12 +154,15 @@ std::string encode_log_summary(const LogSummary& log) {
   writer.write_int(static_cast<int32_t>(log.position.epoch));
   writer.write_long(log.position.zxid.value);
   writer.write_int(static_cast<int32_t>(log.established_epoch));
-  writer.write_raw(encode_lineage(log.lineage));
+  write_lineage(writer, log.lineage);
   // Each release ignores the fields that it does not know.
   writer.write_buffer(log.pending_config);
   writer.write_int(static_cast<int32_t>(log.accepted_epoch));
   writer.write_byte(static_cast<uint8_t>(log.promises));
-  if (log.has_seen_data) writer.write_byte(1);
+  writer.write_byte(log.has_seen_data ? 1 : 0);
+  writer.write_byte(static_cast<uint8_t>((log.counts_empty_voters ? kCountsEmptyVoters : 0) |
+                                         (log.is_declared_new ? kIsDeclaredNew : 0)));
+  write_previous_voters(writer, log.lineage.previous);
   return bytes;
 }
 
@@ -172,6 +182,11 @@ std::optional<LogSummary> decode_log_summary(std::string_view bytes) {
   if (reader.ok() && reader.remaining() > 0) log.accepted_epoch = static_cast<uint32_t>(reader.read_int());
   if (reader.ok() && reader.remaining() > 0) log.promises = LogSummary::Promises{reader.read_byte()};
   if (reader.ok() && reader.remaining() > 0) log.has_seen_data = reader.read_byte() != 0;
+  if (!reader.ok() || reader.remaining() == 0) return log;
+  const uint8_t flags = reader.read_byte();
+  log.lineage.previous = read_previous_voters(reader);
+  log.counts_empty_voters = reader.ok() && (flags & kCountsEmptyVoters) != 0;
+  log.is_declared_new = reader.ok() && (flags & kIsDeclaredNew) != 0;
   return log;
 }
 

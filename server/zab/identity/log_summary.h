@@ -39,7 +39,15 @@ struct LogSummary {
   std::string pending_config = {};
   uint32_t accepted_epoch = 0;  // 0: it equals the current epoch, or the sender does not report it
   Promises promises = Promises::unreported;
-  bool has_seen_data = false;  // only in notifications: the sender has no data, but knows of some
+  bool has_seen_data = false;  // the sender has no data, but knows of some
+  // The sender follows the rule "empty voters make no promise". False for Apache ZooKeeper, and up to 0.6.0.
+  bool counts_empty_voters = false;
+  bool is_declared_new = false;  // it is empty, and promises because of the operator's word
+
+  // A server that may take part in a bootstrap.
+  bool is_blank() const { return state == State::empty && !has_seen_data; }
+  // A candidate that may lead one.
+  bool is_unused() const { return position.zxid == Zxid{} && committed == Zxid{} && established_epoch == 0; }
   friend bool operator==(const LogSummary&, const LogSummary&) = default;
 };
 
@@ -50,6 +58,8 @@ bool are_different_clusters(const LogSummary& a, const LogSummary& b);
 bool are_same_cluster(const LogSummary& a, const LogSummary& b);
 // The data is intact, and a standalone server served it last.
 bool was_standalone(const LogSummary& log);
+// A forced recovery on `forced` has given up whatever the voters of `log` have promised.
+bool is_superseded(const LogSummary& log, const LogSummary& forced);
 
 std::string encode_log_summary(const LogSummary& log);
 // Returns nullopt for malformed input.

@@ -7,12 +7,12 @@
 
 namespace paddock::zab {
 
-Leading::Leading(const Parts& parts)
+Leading::Leading(const Parts& parts, const LogSummary& own)
     : parts_(parts),
       learners_(context_, parts.out, parts.confirmation, context_.features,
                 [this](const Progress& learner) { forget(learner); }) {
   if (!context_.is_standalone()) parts_.out.command(ListenForLearners{true});
-  discovery_.begin();
+  discovery_.begin(own);
 }
 
 Succession Leading::leave() {
@@ -83,10 +83,16 @@ bool Leading::take_ack_epoch(Progress& learner, const QuorumPacket& packet) {
   const bool has_unknown_data = !learner.features().is_paddock && learner.position() > Zxid{};
   if (!log_.identity.admit_learner(learner.server(), has_unknown_data)) {
     close(learner, "it holds data from before this server began a new cluster alone");
-  } else if (!discovery_.is_open()) {
-    synchronize(learner);
+    return true;
+  }
+  const auto summary = decode_log_summary(packet.data.view().substr(sizeof(int32_t)));
+  // An empty observer takes any leader's data without proof, and would then count as a previous voter.
+  if (configs_.is_former_voter(learner.server()) && summary && summary->state != LogSummary::State::intact)
+    deferred_.insert(learner.link());
+  if (!discovery_.is_open()) {
+    if (!broadcast_) discovery_.take_support(learner, summary);
+    synchronize_promised();
   } else {
-    const auto summary = decode_log_summary(packet.data.view().substr(sizeof(int32_t)));
     if (!discovery_.take_promise(learner, *current_epoch, summary)) return false;
     if (!discovery_.is_open()) begin_synchronization();
   }
@@ -103,15 +109,44 @@ void Leading::deliver(const EpochPromise& promise) {
 void Leading::begin_synchronization() {
   const uint32_t epoch = discovery_.epoch();
   sync_began_ = context_.now;
-  log_.outbox.hold(log_.enter_epoch(epoch), HistoryPromise{epoch});
+  awaits_empty_voters_ = configs_.has_previous_voters() && !configs_.is_quorum(promised_voters()) &&
+                         !log_.identity.may_have_lost_promises();
+  if (!awaits_empty_voters_) enter_epoch();
   number_first_config();
   std::vector<uint32_t> complete_epochs{epoch};
   if (const auto earlier = log_.trust.complete_epoch()) complete_epochs.push_back(*earlier);
   synchronizer_.emplace(
       Synchronizer::Parts{context_, log_.memory, log_.identity, parts_.out, parts_.counters, learners_},
       epoch, std::move(complete_epochs));
-  const auto has_promised = [](const Progress& each) { return each.stage() == Progress::Stage::promised; };
-  for (Progress* learner : learners_.select(has_promised)) synchronize(*learner);
+  synchronize_promised();
+}
+
+void Leading::enter_epoch() {
+  awaits_empty_voters_ = false;
+  log_.outbox.hold(log_.enter_epoch(discovery_.epoch()), HistoryPromise{discovery_.epoch()});
+}
+
+// This server, and the voters that have sent ACKEPOCH under their own ids.
+std::set<ServerId> Leading::promised_voters() const {
+  std::set<ServerId> voters = learners_.servers(
+      [](const Progress& each) { return each.is_voter() && each.stage() >= Progress::Stage::promised; });
+  voters.insert(context_.self());
+  return voters;
+}
+
+// Invariant 6. If a previous voter entered first and this attempt failed, the empty voters would look wiped,
+// and the next attempt would need servers that may never run.
+bool Leading::is_held_back(const Progress& learner) const {
+  return learner.stage() == Progress::Stage::promised &&
+         (deferred_.contains(learner.link()) || (awaits_empty_voters_ && !is_recovering(learner.server())));
+}
+
+void Leading::synchronize_promised() {
+  if (awaits_empty_voters_ && configs_.is_quorum(promised_voters())) enter_epoch();
+  const auto is_next = [this](const Progress& each) {
+    return each.stage() == Progress::Stage::promised && !is_held_back(each);
+  };
+  for (Progress* learner : learners_.select(is_next)) synchronize(*learner);
 }
 
 void Leading::synchronize(Progress& learner) {
@@ -144,16 +179,32 @@ void Leading::take_new_leader_ack(Progress& learner) {
     broadcast_->note_synced(learner);
     return admit(learner);
   }
-  if (learner.is_voter()) discovery_.note_synced(learner.server());
+  if (learner.is_voter() || configs_.is_former_voter(learner.server()))
+    discovery_.note_synced(learner.server());
   // It enters the epoch, and returns under its own id to complete the quorum.
-  if (discovery_.is_supporter(learner))
+  if (discovery_.is_supporter(learner)) {
+    readmitted_.insert(usual_id(learner.server()));
     learners_.send(learner, encode_packet(PacketType::up_to_date, Zxid{-1}));
+  }
   if (discovery_.is_quorum_synced()) begin_broadcast();
+}
+
+// An empty voter counts only on the link with which it has joined discovery. If the quorum needs the one
+// that is `lost`, another attempt is faster than initLimit.
+void Leading::check_supporters(const Progress& lost) {
+  if (broadcast_ || discovery_.is_open() || !discovery_.is_supporter(lost)) return;
+  std::set<ServerId> expected = promised_voters();
+  expected.insert(readmitted_.begin(), readmitted_.end());
+  learners_.for_each([&](const Progress& each) {
+    if (&each != &lost && discovery_.is_supporter(each)) expected.insert(usual_id(each.server()));
+  });
+  if (!configs_.is_quorum(expected))
+    end_.set(Reason::promise_lost, std::to_string(usual_id(lost.server()).value));
 }
 
 void Leading::deliver(const HistoryPromise& promise) {
   log_.trust.set_complete_epoch(promise.epoch);
-  log_.identity.entered();
+  log_.identity.recovered();
   discovery_.note_synced(context_.self());
   if (discovery_.is_quorum_synced()) begin_broadcast();
 }
@@ -163,6 +214,7 @@ void Leading::begin_broadcast() {
   parts_.link_failures.clear();
   log_.commit_to(log_.disk.last_appended());
   configs_.adopt(configs_.proposed());
+  log_.forget_previous_voters();
   const Zxid epoch_start = Zxid::of(discovery_.epoch(), 0);
   broadcast_.emplace(context_, log_, parts_.out, learners_, epoch_start);
   confirm(sync_began_);  // a quorum has acknowledged what was sent after that
@@ -223,7 +275,7 @@ void Leading::advance() {
   } else if (broadcast_->outstanding() == 0 && !has_free_counter()) {
     if (context_.is_standalone()) {
       broadcast_.reset();
-      return discovery_.begin();
+      return discovery_.begin(log_.identity.summary().log);
     }
     transfer_.succeed_itself();
   }
@@ -328,6 +380,7 @@ void Leading::close(Progress& learner, std::string reason) {
 
 void Leading::forget(const Progress& learner) {
   deferred_.erase(learner.link());
+  check_supporters(learner);
   discovery_.forget(learner);
   if (broadcast_ && learner.is_voter()) broadcast_->forget(learner);
 }
@@ -373,7 +426,10 @@ void Leading::heartbeat() {
   successor_check_.tick();
   if (may_propose() && !transfer_.is_wanted()) placement_.tick(disk_wait_ms);
   learners_.for_each([this](Progress& learner) {
-    if (learner.stage() >= Progress::Stage::sync_sent) learners_.ping(learner, last_proposed());
+    // Apache ZooKeeper exits on a PING before its synchronization.
+    if (learner.stage() >= Progress::Stage::sync_sent ||
+        (is_held_back(learner) && learner.features().is_paddock))
+      learners_.ping(learner, last_proposed());
   });
 }
 

@@ -5,14 +5,16 @@
 //
 // Invariants
 // 1. No learner is synchronized before a quorum has promised the epoch, because one may still be ahead.
-// 2. The epoch is established when a quorum, including this server, has its initial history on disk. Nothing
-//    is proposed or committed before that.
+// 2. The epoch is established when a quorum, including this server, has its initial history on disk, and so
+//    have enough of any previous voters. Nothing is proposed or committed before that.
 // 3. A recovering server gets UPTODATE only after a quorum has answered a new PING (rule "forgotten
 //    promises"), or if discovery has counted it. A server without PeerFeatures::confirmation among others
 //    that have it waits for that PING too, which tells them that they may no longer leave before syncLimit.
 // 4. While a follower is active, nothing is committed without it, whatever the oracle says. The oracle may
 //    later choose that follower.
 // 5. An invalid packet closes its link (rule "bad input ends a link").
+// 6. After an edit of the voters, the empty ones that the quorum needs enter the epoch before any other
+//    server (rule "previous voters enter").
 #pragma once
 
 #include <optional>
@@ -43,8 +45,8 @@ class Leading {
     const Oracle& oracle;
     Peers& peers;
   };
-  // Opens the quorum port, and begins discovery.
-  explicit Leading(const Parts& parts);
+  // Opens the quorum port, and begins discovery. `own`: what this server reports about its data.
+  Leading(const Parts& parts, const LogSummary& own);
   // Closes the port and every link.
   Succession leave();
   RoleEnd& end() { return end_; }
@@ -100,7 +102,12 @@ class Leading {
   [[nodiscard]] bool take_ack_epoch(Progress& learner, const QuorumPacket& packet);
   // Synchronization
   void begin_synchronization();
+  void enter_epoch();
+  std::set<ServerId> promised_voters() const;
+  bool is_held_back(const Progress& learner) const;
+  void synchronize_promised();
   void synchronize(Progress& learner);
+  void check_supporters(const Progress& lost);
   void number_first_config();
   void take_new_leader_ack(Progress& learner);
   void begin_broadcast();
@@ -137,6 +144,8 @@ class Leading {
   std::optional<Synchronizer> synchronizer_;  // once a quorum has promised
   std::optional<LeaderBroadcast> broadcast_;  // once the epoch is established
   std::set<LinkId> deferred_;                 // learners that must reconnect once it is
+  std::set<ServerId> readmitted_;             // empty voters that have got UPTODATE before that
+  bool awaits_empty_voters_ = false;          // invariant 6
   Instant sync_began_;
 
   // The timer of every phase. It also enforces initLimit before the broadcast phase, and syncLimit in it.

@@ -218,6 +218,7 @@ void Learning::begin_broadcast() {
   const std::vector<Zxid> unacknowledged = sync_->unacknowledged();
   sync_.reset();
   parts_.configs.forget_report(epoch);
+  log_.forget_previous_voters();
   if (!context_.configs.is_voter(leader_) || (context_.is_observer() != observes_ && !is_unverified_))
     return end_.set(Reason::membership_differs);
   parts_.confirmation.reset(confirmed_at_);
@@ -239,6 +240,8 @@ void Learning::deliver(const ServingPromise& promise) {
   if (!discovery_.is_recovering())
     return link_.send(encode_packet(PacketType::ack, Zxid::of(promise.epoch, 0)));
   log_.identity.recovered();
+  // The leader may need this server for its quorum, so no election would lead back to it.
+  if (discovery_.has_joined_early()) succession_ = {.leader = leader_};
   end_.set(Reason::recovered);
 }
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/zab/identity/lineage.h"
-
 namespace paddock::zab {
 
 namespace {
@@ -31,8 +29,10 @@ bool Configs::is_voter(ServerId id) const {
 }
 
 bool Configs::is_former_voter(ServerId id) const {
-  return previous_ && committed_.is_observer(id) && previous_->is_voter(id) && !latest().is_voter(id) &&
-         !unchanged_.contains(id) && !has_oracle_ && previous_voters() != nullptr;
+  if (!committed_.is_observer(id) || latest().is_voter(id) || unchanged_.contains(id) || has_oracle_)
+    return false;
+  return std::ranges::any_of(previous_.sets,
+                             [&](const Membership& each) { return each.is_voter(id) && !is_replaced(each); });
 }
 
 void Configs::note_files(ServerId observer, bool list_it_as_voter) {
@@ -44,32 +44,76 @@ bool Configs::is_quorum(const std::set<ServerId>& acks) const {
   return is_quorum_of(committed_, acks) && (!proposed_ || is_quorum_of(*proposed_, acks));
 }
 
-const Membership* Configs::previous_voters() const {
-  const bool applies =
-      previous_ && previous_->version >= committed_.version && !same_voters(*previous_, committed_);
-  return applies ? &*previous_ : nullptr;
+std::vector<const Membership*> Configs::previous_voters() const {
+  std::vector<const Membership*> sets;
+  for (const Membership& each : previous_.sets) {
+    if (!is_replaced(each) && !same_voters(each, committed_)) sets.push_back(&each);
+  }
+  return sets;
+}
+
+// A server that stands in becomes the owner of its directory when it enters the epoch.
+std::vector<Membership> Configs::previous_voters_to_store() const {
+  std::vector<Membership> sets = previous_.sets;
+  std::erase_if(sets, [this](const Membership& each) { return is_replaced(each); });
+  for (Membership& voters : sets) {
+    for (const auto& [server, owner] : owners_) {
+      if (find(owner) != nullptr || !voters.is_voter(owner) || voters.is_voter(server)) continue;
+      voters.members[server] = voters.members.extract(owner).mapped();
+      voters.members[server].id = server;
+    }
+  }
+  if (std::ranges::all_of(sets, [this](const Membership& each) { return same_voters(each, committed_); }))
+    sets.clear();
+  return sets;
+}
+
+// Adds the previous voters for which these servers stand in.
+std::set<ServerId> Configs::with_owners(std::set<ServerId> servers) const {
+  for (const auto& [server, owner] : owners_) {
+    if (servers.contains(server) && find(owner) == nullptr) servers.insert(owner);
+  }
+  return servers;
+}
+
+// The changed voters cannot have established an epoch without one of the unmoved servers. So an empty voter
+// has either never served with them, or has lost only what those servers have too.
+bool Configs::is_change_unestablished(const Support& support) const {
+  if (support.unmoved.empty() || !has_previous_voters() || !same_voters(proposed(), committed_)) return false;
+  const Membership& established = previous_.sets.front();
+  return !is_replaced(established) && established.is_quorum(with_owners(support.unmoved));
+}
+
+// Every disk that is left has shown its position, and none is ahead of a candidate without a transaction.
+bool Configs::is_bootstrap(const Support& support) const {
+  return !support.blank.empty() && std::ranges::all_of(everyone(), [&](ServerId id) {
+    return !is_voter(id) || support.voters.contains(id) || support.blank.contains(id);
+  });
 }
 
 bool Configs::may_begin_epoch(const Support& support) const {
   std::set<ServerId> all = support.voters;
   all.insert(support.empty.begin(), support.empty.end());
+  std::set<ServerId> counted = is_change_unestablished(support) ? all : support.voters;
+  if (is_bootstrap(support)) counted.insert(support.blank.begin(), support.blank.end());
   const auto is_covered = [&](const Membership& membership) {
-    return is_quorum_of(membership, support.voters) ||
+    return is_quorum_of(membership, counted) ||
            (membership.is_quorum(all) && intersects_every_quorum(membership, support.intact));
   };
   if (!is_covered(committed_) || !is_covered(proposed())) return false;
-  const Membership* const previous = previous_voters();
-  if (previous == nullptr) return true;
-  std::set<ServerId> present;
-  for (const ServerId id : support.voters) {
-    if (!is_former_voter(id) || support.intact.contains(id)) present.insert(id);
-    const auto owner = owners_.find(id);
-    if (owner != owners_.end() && find(owner->second) == nullptr) present.insert(owner->second);
-  }
-  // The other half of the previous voters may have begun an epoch too, and an empty voter takes itself for
-  // new.
-  return previous->is_quorum(present) || (intersects_every_quorum(*previous, support.intact) &&
-                                          intersects_every_quorum(committed_, support.intact));
+  std::erase_if(counted, [&](ServerId id) { return is_former_voter(id) && !support.intact.contains(id); });
+  // The other half of the previous voters may have begun an epoch too, with a voter that is now empty.
+  return std::ranges::all_of(previous_voters(), [&](const Membership* previous) {
+    return previous->is_quorum(with_owners(counted)) || (intersects_every_quorum(*previous, support.intact) &&
+                                                         intersects_every_quorum(committed_, support.intact));
+  });
+}
+
+// Every later quorum of the previous voters then contains a server that knows of the change.
+bool Configs::may_establish_epoch(const std::set<ServerId>& entered) const {
+  return is_quorum(entered) && std::ranges::all_of(previous_voters(), [&](const Membership* previous) {
+           return previous->is_quorum(with_owners(entered)) || intersects_every_quorum(*previous, entered);
+         });
 }
 
 bool Configs::intersects_every_quorum(const Membership& membership, const std::set<ServerId>& servers) const {

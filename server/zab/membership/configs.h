@@ -4,11 +4,13 @@
 //   proposed    a later one in this server's log, while it is pending
 //   reported    one that is pending in another voter's log (rule "pending voters take part"). It adds voters,
 //               candidates and addresses, but no quorum. It never becomes proposed, and a leader has none.
-//   previous    the voters of the stored data, if an operator has changed the files since
+//   previous    the voters of the stored data, if an operator has changed the files since. After several
+//               edits without an established epoch, there are several sets.
 //
 // Which one applies (rule "both quorums")
 //   votes, discovery                                  committed, proposed and previous: see may_begin_epoch()
-//   NEWLEADER, a leader's quorum, syncs               a quorum of committed and proposed
+//   NEWLEADER                                         the same three: see may_establish_epoch()
+//   a leader's quorum, syncs                          a quorum of committed and proposed
 //   a proposal                                        the same, from the reconfiguration itself on
 //   the right to vote                                 committed, proposed or reported; see is_former_voter()
 //   the first candidacy of a round                    committed (see Election::counter_vote)
@@ -29,17 +31,22 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
+#include <vector>
 
 #include "protocol/base/ids.h"
 #include "protocol/membership/membership.h"
+#include "server/zab/identity/lineage.h"
 
 namespace paddock::zab {
 
 // The servers that support a candidate, in an election or in discovery.
 struct Support {
-  std::set<ServerId> voters;       // that vote for it or have promised its epoch
-  std::set<ServerId> intact = {};  // those of them that report LogSummary::Promises::kept
-  std::set<ServerId> empty = {};   // voters that have lost their data, and therefore promise nothing
+  std::set<ServerId> voters;        // that vote for it or have promised its epoch
+  std::set<ServerId> intact = {};   // those of them that report LogSummary::Promises::kept
+  std::set<ServerId> empty = {};    // voters that have lost their data, and therefore promise nothing
+  std::set<ServerId> unmoved = {};  // those of `voters` whose data precedes the change of the voters
+  std::set<ServerId> blank = {};  // only if the candidate has no transaction: voters without a trace of data
 };
 
 class Configs {
@@ -55,8 +62,13 @@ class Configs {
   const Membership* reported() const;
   // The reported configuration, or else proposed().
   const Membership& latest() const;
-  // Null unless they differ from the committed voters, and no reconfiguration has replaced them.
-  const Membership* previous_voters() const;
+  // The sets that differ from the committed voters, and that no reconfiguration has replaced.
+  std::vector<const Membership*> previous_voters() const;
+  bool has_previous_voters() const { return !previous_voters().empty(); }
+  // For the lineage of the next epoch. They name a server that stands in by its present id.
+  std::vector<Membership> previous_voters_to_store() const;
+  // A server with this current epoch has entered no epoch of the changed voters.
+  bool precedes_change(uint32_t epoch) const { return epoch < previous_.changed_in; }
   // It changes with the committed or the proposed configuration.
   uint64_t revision() const { return revision_; }
 
@@ -74,8 +86,11 @@ class Configs {
 
   // --- Quorums
   bool is_quorum(const std::set<ServerId>& acks) const;
-  // Rule "intact voters decide": empty voters count only beside intact ones that intersect every quorum.
+  // Rule "empty voters make no promise": they count only beside intact voters that intersect every quorum,
+  // beside a quorum of unmoved previous voters, or in a bootstrap of all voters.
   bool may_begin_epoch(const Support& support) const;
+  // Rule "previous voters enter". `entered`: the servers that have acknowledged NEWLEADER.
+  bool may_establish_epoch(const std::set<ServerId>& entered) const;
   // The same for voters that are assumed to be intact.
   bool is_quorum_for_epoch(const std::set<ServerId>& acks) const { return may_begin_epoch({acks, acks}); }
   // Always false with an oracle, which can make any one voter a quorum.
@@ -108,7 +123,7 @@ class Configs {
   int64_t ignored_version() const { return ignored_version_; }
   void ignore_through(int64_t version) { ignored_version_ = version; }
 
-  void set_previous_voters(const Membership& voters) { previous_ = voters; }
+  void set_previous_voters(PreviousVoters previous) { previous_ = std::move(previous); }
   // While its own files list it as a voter, an observer belongs to the previous ensemble, and is no former
   // voter.
   void note_files(ServerId observer, bool list_it_as_voter);
@@ -122,13 +137,17 @@ class Configs {
 
  private:
   void commit();
+  bool is_replaced(const Membership& previous) const { return previous.version < committed_.version; }
+  std::set<ServerId> with_owners(std::set<ServerId> servers) const;
+  bool is_change_unestablished(const Support& support) const;
+  bool is_bootstrap(const Support& support) const;
 
   Membership committed_;
   bool has_oracle_;
   std::optional<Membership> proposed_;
   std::optional<Membership> reported_;
   uint32_t established_ = 0;  // see forget_report()
-  std::optional<Membership> previous_;
+  PreviousVoters previous_;
   int64_t ignored_version_ = 0;
   std::set<ServerId> unchanged_;  // see note_files()
   std::map<ServerId, ServerId> owners_;

@@ -94,6 +94,7 @@ void SyncReceiver::open_snapshot(Zxid base) {
   snapshot_zxid_ = inherited_ = base;
   replaced_end_ = log_.disk.last_appended();
   log_.identity.take_snapshot();
+  log_.prepare_to_receive(base);
   log_.disk.begin_snapshot(base);
   parts_.out.emit(StateBegin{base});
 }
@@ -132,6 +133,7 @@ void SyncReceiver::take_proposal(Zxid zxid, const quorum::Buffer& txn) {
 
 void SyncReceiver::append(Zxid zxid, Bytes txn) {
   log_.trust.note_appended(zxid);
+  log_.prepare_to_receive(zxid);
   if (base_ == Base::staged_snapshot) {
     // A reconfiguration among these counts only once the snapshot has replaced the old log.
     log_.disk.append(zxid, txn);

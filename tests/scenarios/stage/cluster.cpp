@@ -5,6 +5,7 @@
 
 #include "protocol/base/check.h"
 #include "protocol/jute/codec.h"
+#include "server/zab/packets.h"
 
 namespace paddock::scenarios {
 namespace {
@@ -150,7 +151,14 @@ void Cluster::send(Machine& machine, const zab::PacketOut& out) {
   if (to == link->leader && machine.nameless.count(out.link) == 0) {
     safety_.promised(machine.id, packet, machine.disk, machine.offered_epoch[out.link]);
   }
-  if (link->open_at(to)) link->queue({machine.id, to}).push_back(Packet{out.packet, out.is_urgent});
+  Bytes bytes = out.packet;
+  if (poses_as_older_ && packet.type == static_cast<int32_t>(quorum::PacketType::leader_info)) {
+    zab::LogSummary summary = zab::decode_log_summary(packet.data.view().substr(sizeof(int32_t))).value();
+    summary.counts_empty_voters = false;
+    bytes = zab::encode_leader_info(Zxid{packet.zxid}.epoch(), zab::encode_log_summary(summary),
+                                    zab::decode_int(packet.data).value());
+  }
+  if (link->open_at(to)) link->queue({machine.id, to}).push_back(Packet{bytes, out.is_urgent});
 }
 
 void Cluster::send(Machine& machine, const zab::SnapshotOut& out) {
@@ -162,8 +170,9 @@ void Cluster::send(Machine& machine, const zab::NotificationOut& out) {
   const auto to = machines_.find(out.to.value);
   if (to == machines_.end() || !to->second.is_there()) return;
   quorum::Notification message = out.message;
-  if (auto account = zab::decode_log_summary(message.extension); account && omits_reports_) {
-    account->pending_config.clear();
+  if (auto account = zab::decode_log_summary(message.extension); account && (omits_reports_ || poses_as_older_)) {
+    if (omits_reports_) account->pending_config.clear();
+    if (poses_as_older_) account->counts_empty_voters = false;
     message.extension = zab::encode_log_summary(*account);
   }
   network_.notify({machine.id, out.to.value}, std::move(message));

@@ -27,6 +27,8 @@ class Cluster {
   void set_piece_bytes(size_t bytes) { piece_bytes_ = bytes; }
   // Notifications carry no pending configuration, like those of Paddock 0.1.0 and Apache ZooKeeper.
   void omit_reports() { omits_reports_ = true; }
+  // Each server takes the others for Paddock 0.6.0 (rule "older candidates").
+  void pose_as_older() { poses_as_older_ = true; }
 
   // --- What befalls a server
   void boot(int64_t id);
@@ -94,6 +96,7 @@ class Cluster {
   std::map<LinkId, std::string> arriving_;  // a snapshot, by the learner's end of its link
   Now now_;
   bool omits_reports_ = false;
+  bool poses_as_older_ = false;
   size_t piece_bytes_ = 64;
 };
 

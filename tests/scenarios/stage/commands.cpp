@@ -58,6 +58,8 @@ Status servers(Stage& stage, Words& words) {
       options.standalone_enabled = false;
     } else if (words.take("no-reports")) {
       stage.cluster.omit_reports();
+    } else if (words.take("older")) {
+      stage.cluster.pose_as_older();
     } else if (words.take("spare")) {
       while (words.more()) spare.push_back(words.number());
     } else if (words.take("tick")) {

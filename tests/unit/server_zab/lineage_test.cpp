@@ -145,11 +145,23 @@ TEST_CASE("a checkpoint at the start of an epoch does not prove that epoch") {
   CHECK(are_different_clusters(abandoned, cluster));
 }
 
+TEST_CASE("the previous voters follow all that an older release reads of a stored lineage") {
+  const Lineage settled = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}}).lineage;
+  Lineage changed = settled;
+  changed.previous = {{without_addresses(membership_of_one(ServerId{1}))}, 2};
+  const std::string bytes = encode_lineage(changed);
+  CHECK(bytes.starts_with(encode_lineage(settled)));
+  CHECK(decode_lineage(bytes) == changed);
+  CHECK(changed.followed_by({3, 30, Zxid::of(2, 5)}, 2, {}).previous == PreviousVoters{});
+}
+
 TEST_CASE("the shorter log summaries of earlier releases are read without the later fields") {
   LogSummary log = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}});
   log.pending_config = "server.1=a:1:2:participant\nversion=200000006";
   log.accepted_epoch = 3;
   log.promises = LogSummary::Promises::kept;
+  log.has_seen_data = log.counts_empty_voters = log.is_declared_new = true;
+  log.lineage.previous = {{without_addresses(membership_of_one(ServerId{1}))}, 2};
   std::string bytes = encode_log_summary(log);
   CHECK(decode_log_summary(bytes) == log);
   const auto remove_last_field = [&](size_t size) {
@@ -158,6 +170,11 @@ TEST_CASE("the shorter log summaries of earlier releases are read without the la
       CHECK(decode_log_summary(bytes) == log);
     }
   };
+  log.counts_empty_voters = log.is_declared_new = false;  // 0.6.0
+  log.lineage.previous = {};
+  remove_last_field(1 + 8 + 13 + 24);
+  log.has_seen_data = false;
+  remove_last_field(1);
   log.promises = LogSummary::Promises::unreported;  // 0.3.0
   remove_last_field(1);
   log.accepted_epoch = 0;  // 0.2.0

@@ -76,6 +76,42 @@ TEST_CASE("a new directory has promised nothing, so it has lost nothing") {
   CHECK_FALSE(server.identity.may_have_lost_promises());
 }
 
+TEST_CASE("a part of a leader's data does not turn an empty directory into a standalone server's") {
+  // The directory is new, and the leader has data of a standalone Apache server. Or it was served unused.
+  const bool is_unused = GENERATE(false, true);
+  const Zxid received = Zxid::of(is_unused ? 3 : 0, 1);
+  store::Recovered recovered;
+  recovered.epochs = is_unused ? store::Epochs{1, 1} : store::Epochs{};
+  recovered.lineage = encode_lineage({Membership{}, {}, false, {}});
+  OwnServer server(recovered);
+  REQUIRE(server.identity.summary().log.state == LogSummary::State::empty);
+  REQUIRE(server.identity.disown_standalone_data(received));
+  CHECK(server.identity.summary().log.state == LogSummary::State::empty);
+
+  recovered.last_logged = received;
+  OwnServer original(recovered);
+  CHECK(was_standalone(original.identity.summary().log));
+  CHECK_FALSE(original.identity.disown_standalone_data(received));
+  recovered.lineage = encode_lineage(server.identity.lineage());
+  CHECK(OwnServer(recovered).identity.summary().log.state == LogSummary::State::damaged);
+}
+
+TEST_CASE("the previous voters name a renumbered server by its new id") {
+  Membership previous = voters_of_three();
+  previous.members.erase(kHere);
+  previous.members[ServerId{7}].id = ServerId{7};
+  previous.members[ServerId{8}].id = ServerId{8};
+  store::Recovered recovered = after_serving(ServerId{7});
+  recovered.lineage = encode_lineage({previous, ServerId{7}, true, {{3, 77, Zxid{}}}});
+  OwnServer server(recovered);
+  server.identity.lead_epoch(4);
+  const PreviousVoters& stored = server.identity.next_lineage().previous;
+  REQUIRE(stored.sets.size() == 1);
+  CHECK(stored.sets.front().is_voter(kHere));
+  CHECK_FALSE(stored.sets.front().is_voter(ServerId{7}));
+  CHECK(stored.changed_in == 4);
+}
+
 TEST_CASE("the lineage of an epoch takes its place when that epoch is current") {
   OwnServer server(after_serving(kHere));
   server.identity.lead_epoch(4);

@@ -440,15 +440,15 @@ TEST_CASE("what a vote says of a server that tells nothing else") {
 
 TEST_CASE("the first epoch of another ensemble needs a quorum of those who served before") {
   Configs configs(voters({1, 2, 3, 4, 5}));
-  configs.set_previous_voters(without_addresses(voters({1, 2, 3})));
+  configs.set_previous_voters({{without_addresses(voters({1, 2, 3}))}});
   CHECK(configs.is_quorum(servers({3, 4, 5})));
   CHECK_FALSE(configs.is_quorum_for_epoch(servers({3, 4, 5})));
   CHECK(configs.is_quorum_for_epoch(servers({2, 3, 4})));
-  configs.set_previous_voters(without_addresses(voters({1, 2, 3, 4, 5})));
+  configs.set_previous_voters({{without_addresses(voters({1, 2, 3, 4, 5}))}});
   CHECK(configs.is_quorum_for_epoch(servers({3, 4, 5})));
   SECTION("a directory stands for the server that had it, where that one is no member any more") {
     Configs renumbered(voters({4, 5, 6}));
-    renumbered.set_previous_voters(without_addresses(voters({1, 2, 3})));
+    renumbered.set_previous_voters({{without_addresses(voters({1, 2, 3}))}});
     CHECK_FALSE(renumbered.is_quorum_for_epoch(servers({4, 5, 6})));
     renumbered.stand_in(ServerId{4}, ServerId{1});
     renumbered.stand_in(ServerId{5}, ServerId{1});
@@ -460,7 +460,7 @@ TEST_CASE("the first epoch of another ensemble needs a quorum of those who serve
     Membership later = voters({4, 5, 6});
     later.version = Zxid::of(3, 1).value;
     Configs reconfigured(later);
-    reconfigured.set_previous_voters(without_addresses(voters({1, 2, 3})));
+    reconfigured.set_previous_voters({{without_addresses(voters({1, 2, 3}))}});
     CHECK(reconfigured.is_quorum_for_epoch(servers({4, 5})));
   }
 }

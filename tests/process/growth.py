@@ -1,0 +1,88 @@
+#!/usr/bin/python3
+"""An ensemble starts and grows in zoo.cfg, also with absent servers and beside servers of another kind.
+
+  growth.py SERVER [--commit PREVIOUS_RELEASE] [--directory DIR] [test names]         SERVER: a paddockd
+"""
+import itertools
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from harness.ensemble import APACHE
+from harness.etcd import fetch
+from waits import WaitCase
+
+
+class GrowthCase(WaitCase):
+    def grow_to_three(self, first, added):
+        """Server 3 stays absent until the other two serve."""
+        self.create([first, added, added], name=f"ensemble{next(NUMBERS)}")
+        self.serve_alone(1, "kept")
+        self.ensemble.start(1, 2)
+        self.ensemble.start(3)
+        self.assert_serves()
+        self.ensemble.kill()
+
+    def grow_to_five(self, old, added):
+        """Servers 1 and 5 stay absent until the other three serve."""
+        self.create([*old, added, added], name=f"ensemble{next(NUMBERS)}")
+        self.configure((1, 2, 3), voters=(1, 2, 3))
+        self.fill(1, 2, 3)
+        self.ensemble.stop()
+        self.configure((1, 2, 3), voters=self.lines)
+        self.ensemble.start(2, 3, 4)
+        self.ensemble.start(1, 5)
+        self.assert_serves()
+        self.ensemble.kill()
+
+
+NUMBERS = itertools.count(1)
+
+
+class AbsentServers(GrowthCase):
+    def test_one_grows_to_three(self):
+        self.grow_to_three(cases.options.server, cases.options.server)
+
+    def test_three_grow_to_five(self):
+        self.grow_to_five([cases.options.server] * 3, cases.options.server)
+
+    def test_a_standalone_apache_server_grows_with_paddock(self):
+        self.grow_to_three(APACHE, cases.options.server)
+
+    def test_a_standalone_paddock_server_grows_with_apache(self):
+        self.grow_to_three(cases.options.server, APACHE)
+
+
+class PreviousRelease(GrowthCase):
+    def setUp(self):
+        super().setUp()
+        self.new, self.old = cases.options.server, fetch("paddock", cases.options.commit) / "paddockd"
+
+    def test_any_mix_bootstraps(self):
+        for kinds in itertools.product((self.new, self.old), repeat=3):
+            self.create(list(kinds), name=f"ensemble{next(NUMBERS)}")
+            self.fill()
+            self.assert_serves()
+            self.ensemble.kill()
+
+    def test_one_grows_to_three(self):
+        self.grow_to_three(self.old, self.new)
+        self.grow_to_three(self.new, self.old)
+
+    def test_three_grow_to_five_under_either_candidate(self):
+        for second, third, added in itertools.product((self.new, self.old), repeat=3):
+            self.grow_to_five([self.old, second, third], added)
+
+    def test_it_opens_a_directory_that_has_previous_voters(self):
+        self.interrupt_growth()
+        self.ensemble.kill()
+        for number in self.lines:
+            self.ensemble.replace(number, self.old, fresh=False)
+        self.ensemble.start()
+        self.assert_serves()
+
+
+if __name__ == "__main__":
+    cases.parse(("--commit", {}))
+    cases.run()
