@@ -3,7 +3,7 @@
 
 # scripts/test, and plain ctest. These tests must pass on any machine.
 paddock_stage(quick
-  unit/protocol_* unit/server_* unit/client* znode tests_registers scenarios sim_fixed_seeds fuzz_replay_*
+  unit/protocol_* unit/server_* unit/client* znode isolation tests_registers scenarios sim_fixed_seeds fuzz_replay_*
   kazoo differential differential_comparison libraries_c apache_keys documented_keys interop_together
   kill power_cut ensemble_killed rolling_restart rot_shortened single_threaded_mixed_load
   leader_priority_settings voter_links_hosts keeper_basics undelete undo_model
@@ -28,7 +28,7 @@ paddock_stage(long
   # Other programs as the reference
   apache_settings tls_trust tls_differential_short interop_session_timeouts interop_together_3.10.0 interop_fetch_3.10.0
   # Access control
-  revoked_certificates
+  revoked_certificates isolated_servers manual_isolation isolation_mutants_apply
   # etcd's and Consul's APIs
   etcd_members etcd_replaced_members etcd_memory etcd_differential_grpc etcd_linearizable_killed
   agent_locks agent_stale_reads agent_dead_hosts agent_dead_servers agent_healthy_hosts
@@ -46,12 +46,12 @@ paddock_stage(lint
 # The release check adds the rest.
 paddock_stage(memory asan_* fuzz_new_inputs client_under_asan)
 paddock_stage(tsan tsan_* *_under_tsan*)
-paddock_stage(mutants mutants_killed)
+paddock_stage(mutants mutants_killed isolation_mutants)
 paddock_stage(upgrade *_upgrade upgraded etcd_member_directory_power_cuts etcd_mixed_earlier etcd_mixed_restore
   agent_previous_release facade_older_binary facade_other_libraries manual_jobs_all)
 paddock_stage(package packages_* python_wheel python_source_installs embedded)
 paddock_stage(sources new_files_tidy dev_preset)
 paddock_stage(platforms fresh_debian_* restricted_machine)
 paddock_stage(faults process/* sim/* recipe_sim/* model/*)
-paddock_stage(peers compat/* interop/* etcd/*)
+paddock_stage(peers compat/* interop/* etcd/* manual_private_nodes)
 paddock_stage(features admin/* console/* discovery/* recipes/* facade/* python/* shell/* manual/*)

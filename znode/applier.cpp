@@ -2,6 +2,7 @@
 
 #include "protocol/base/check.h"
 #include "protocol/base/paths.h"
+#include "znode/acls/gate.h"
 
 namespace paddock::znode {
 namespace {
@@ -141,6 +142,7 @@ ErrorCode Applier::remove(std::string_view path) {
   const NodeIndex node = tree.find(hashed);
   const NodeIndex parent = node != kNoNode ? tree.parent(node) : tree.find(parent_path(path));
   if (parent == kNoNode) return ErrorCode::no_node;
+  if (events_ != nullptr && is_gate(path, parts_.options)) events_->before_gate_changes();
   if (witness_ != nullptr && node != kNoNode) witness_->removes(hashed, node);
   client::StatPersisted stat = tree.persisted(parent);
   if (header_.zxid > stat.pzxid) {
@@ -206,6 +208,7 @@ ErrorCode Applier::set_acl(const txn::SetAclTxn& change, client::Stat& stat) {
   const NodeIndex node = nodes_.tree().find(hashed);
   if (node == kNoNode) return ErrorCode::no_node;
   if (witness_ != nullptr) witness_->changes(hashed, node);
+  if (events_ != nullptr && is_gate(change.path.view(), parts_.options)) events_->before_gate_changes();
   nodes_.set_acl(node, change.path.view(), change.acl, change.version);
   stat = nodes_.tree().stat(node);
   return ErrorCode::ok;

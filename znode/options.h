@@ -16,6 +16,7 @@ struct Options {
   bool emulate_353_ttl = false;     // [ensemble] zookeeper.emulate353TTLNodes, with extended_types
   bool enforce_quota = false;       // zookeeper.enforceQuota
   bool skip_acl = false;            // zookeeper.skipACL=yes
+  bool isolation = false;           // paddock.isolation: see acls/gate.h
   bool digest_auth = true;          // zookeeper.DigestAuthenticationProvider.enabled
   std::string super_digest;         // ...DigestAuthenticationProvider.superDigest, "user:base64"
   std::string digest_algorithm = "SHA1";  // ...DigestAuthenticationProvider.digestAlg, OpenSSL's or Java's name

@@ -109,6 +109,7 @@ ErrorCode decode_and(Reading& reading, ErrorCode (*answer)(Reading&, const Recor
 
 ErrorCode Reading::find(const jute::Text& path, int32_t perms, NodeIndex& node) const {
   if (path.is_null()) return ErrorCode::marshalling_error;
+  if (!passes_gate(path.view())) return ErrorCode::no_auth;
   node = state.tree().find(path.view());
   if (node == kNoNode) return ErrorCode::no_node;
   const AclView& acl = state.acls().list(state.tree().acl(node));

@@ -4,7 +4,7 @@
 
 #include <cstddef>
 #include <limits>
-#include <set>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,8 +19,9 @@
 
 namespace paddock::znode {
 
-// The events that setWatches has found for nodes that its connection may not read, with their paths.
-using WithheldEvents = std::set<std::pair<client::EventType, std::string>>;
+// The watches of a setWatches whose events its connection may not get yet, by event and path. The value is
+// the last zxid that the client has seen, or -1 if the node is known to have changed.
+using WithheldEvents = std::map<std::pair<client::EventType, std::string>, int64_t>;
 
 struct ReadRequest {
   ConnectionId connection;
@@ -47,7 +48,7 @@ struct ReadRequest {
 ErrorCode read(const State& state, Watches& watches, const ReadRequest& request, jute::Writer& body,
                WatchSink& sink);
 
-// For a connection that has gained identities: hands `sink` the withheld events that it may now receive.
+// After a login or a change of a gate: hands `sink` the withheld events that the connection may now receive.
 // Ignores the request's type and body. Requires: request.identities and request.withheld are set.
 void release_withheld(const State& state, Watches& watches, const ReadRequest& request, WatchSink& sink);
 

@@ -134,7 +134,7 @@ class Update {
     const auto has_secure_port = [](const std::string& line) { return line.ends_with(";;2281"); };
     if (std::ranges::any_of(changes, has_secure_port)) has_old_member_lines_ = true;
     if (was_generated(file.path, present)) return false;
-    if (!file.is_tunable && plan_.inventory.needs_format_2() && !was_generated(file.path, file.text))
+    if (!file.is_tunable && plan_.inventory.format() >= 2 && !was_generated(file.path, file.text))
       return must_replace(file.path);
     if (!changes.empty()) {
       plan_.warnings.push_back(

@@ -37,7 +37,7 @@ sessionSecretFile=/etc/paddock/session-secret
 X509AuthenticationProvider.superUser=CN={}
 {}DigestAuthenticationProvider.digestAlg=SHA-256
 DigestAuthenticationProvider.superDigest=super:{}
-
+{}
 # Prometheus needs a client's certificate.
 metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
 metricsProvider.httpsPort=7000
@@ -64,6 +64,16 @@ std::string profile_text(const std::vector<Server>& servers, const std::string& 
   return fmt::format("server={}\nca=servers-ca.pem\ncert={}.pem\n", addresses, name);
 }
 
+std::string isolation_text(const Inventory& inventory) {
+  std::string text;
+  if (inventory.is_isolated)
+    text += "\n# The ACL of a top-level node guards everything below it.\npaddock.isolation=true\n";
+  if (!inventory.readers.empty())
+    text += "\n# These certificates may read every znode, and change nothing.\n";
+  for (const std::string& name : inventory.readers) text += fmt::format("paddock.reader.{0}=CN={0}\n", name);
+  return text;
+}
+
 std::string zoo_cfg_text(const Inventory& inventory, const Credentials& credentials) {
   const std::vector<Server> servers = inventory.members();
   std::string admins;
@@ -73,7 +83,8 @@ std::string zoo_cfg_text(const Inventory& inventory, const Credentials& credenti
   lines.reserve(servers.size());
   for (const Server& server : servers) lines.push_back(server_line(server));
   return fmt::format(kZooCfg, kSecureClientPort, kAdminName, admins,
-                     sha256_base64("super:" + credentials.super_password), fmt::join(lines, "\n"));
+                     sha256_base64("super:" + credentials.super_password), isolation_text(inventory),
+                     fmt::join(lines, "\n"));
 }
 
 std::string joining_text(const Server& server) {
@@ -100,6 +111,10 @@ std::string install_conf_text(const Inventory& inventory, const Credentials& cre
       fmt::join(inventory.admins, " "), fmt::join(inventory.former_admins, " "),
       inventory.ca_rounds > 0 ? inventory.first_ca : credentials.ca_id, inventory.ca_rounds,
       credentials.ca_id, credentials.previous_ca_id, inventory.password_time);
+  if (inventory.format() >= 3) {
+    text += fmt::format("isolation={}\nreaders={}\nformer-readers={}\n", inventory.is_isolated,
+                        fmt::join(inventory.readers, " "), fmt::join(inventory.former_readers, " "));
+  }
   if (inventory.password_time == 0) return text;
   // The zoo.cfg on the host may have another digestAlg, and the host need not have openssl.
   for (const char* const algorithm : {"SHA1", "SHA256", "SHA384", "SHA512", "SHA3-256", "SHA3-512"}) {
@@ -170,6 +185,7 @@ std::vector<File> generated_files(const Inventory& inventory, const Credentials&
     files.push_back({directory + "/servers-ca.pem", credentials.servers_ca});
   };
   for (const std::string& name : inventory.admins) add_user(admin_directory(name), name, "");
+  for (const std::string& name : inventory.readers) add_user(reader_directory(name), name, "");
   for (const std::string& name : inventory.clients)
     add_user(client_directory(name), name, "private-locks=true\n");
   return files;
@@ -200,7 +216,12 @@ std::string admin_directory(const std::string& name) {
   return name == kAdminName ? name : "admins/" + name;
 }
 
+std::string reader_directory(const std::string& name) {
+  return "readers/" + name;
+}
+
 std::string certificate_file(const Inventory& inventory, const std::string& name) {
+  if (inventory.readers.contains(name)) return reader_directory(name) + "/client.pem";
   const bool is_admin =
       name == kAdminName || inventory.admins.contains(name) || inventory.former_admins.contains(name);
   return (is_admin ? admin_directory(name) : client_directory(name)) + "/client.pem";

@@ -2,6 +2,7 @@
 //
 //   admin/          the administrator's profile, certificate and password
 //   admins/NAME/    a further administrator's profile and certificate
+//   readers/NAME/   a reader's profile and certificate
 //   servers/HOST/   what install.sh puts on that host
 //   clients/NAME/   an application's profile and certificate
 //
@@ -45,7 +46,8 @@ std::vector<std::string> missing_changes(std::string_view edited, std::string_vi
 std::string server_directory(const Server& server);
 std::string client_directory(const std::string& name);
 std::string admin_directory(const std::string& name);
-// The file with the key and the certificate of a client or an administrator.
+std::string reader_directory(const std::string& name);
+// The file with the key and the certificate of a client, a reader or an administrator.
 std::string certificate_file(const Inventory& inventory, const std::string& name);
 // The top-level nodes below which every client may create nodes.
 std::vector<std::string> shared_nodes();

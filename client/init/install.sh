@@ -5,8 +5,8 @@
 #
 # With HOST, it runs there through ssh, and with sudo unless USER is root. Otherwise it runs on this machine.
 # The first run copies the files to /etc/paddock, and keeps those that were there as NAME.~N~. A server without data is
-# started, unless --no-start is given. Later runs install the certificate, the revocations and the administrators.
-# A new super password and a round of `paddock init --new-ca` are installed only while the server is stopped.
+# started, unless --no-start is given. Later runs install the certificate, the revocations, the administrators and the
+# readers. Isolation, a new super password and a round of `paddock init --new-ca` are installed only while the server is stopped.
 # --restart drains and stops the server, installs everything, starts it, and waits until it serves.
 # --verify only checks that the host is ready for this round. A host gets a round only if all others have passed that.
 # --remove stops the server and deletes its secrets, but not its data.
@@ -77,7 +77,14 @@ install_access() {
   fi
   for name in $(wanted former-admins); do configure "X509AuthenticationProvider.superUser.$name" ''; done
   for name in $(wanted admins); do configure "X509AuthenticationProvider.superUser.$name" "CN=$name"; done
+  for name in $(wanted former-readers); do configure "paddock.reader.$name" ''; done
+  for name in $(wanted readers); do configure "paddock.reader.$name" "CN=$name"; done
 }
+
+# A host on which somebody has set paddock.isolation keeps that value.
+host_isolation() { text_of zoo.cfg | setting '\(zookeeper\.\)\?paddock\.isolation' - | tr '[:upper:]' '[:lower:]'; }
+lacks_isolation() { [ "$(wanted isolation)" = true ] && [ -z "$(host_isolation)" ]; }
+install_isolation() { ! lacks_isolation || configure paddock.isolation true; }
 
 check_config() {
   report=$(as_service paddockd --check $etc/zoo.cfg) || fail "$report
@@ -96,6 +103,22 @@ confirm_access() {
   until status=$(as_super word 'srvr more' 2>&1) && echo "$status" | grep -q "^Revoked certificates: $checksum"; do
     [ "$(date +%s)" -lt $deadline ] || fail "$status
 The server does not confirm its revocations and administrators. Read its log. If it runs an earlier release: $upgrade"
+    sleep 0.2
+  done
+}
+
+# Release 0.6.0 ignores isolation, and lets a reader write.
+confirm_isolation() {
+  [ "$(host_isolation)" = true ] || [ -n "$(wanted readers)" ] || return 0
+  check_config
+  checksum=$(echo "$report" | sed -n 's/^isolation: .* checksum //p')
+  upgrade="Upgrade its packages, restart it, and run this again"
+  [ -n "$checksum" ] || fail "this release of paddockd has neither isolation nor readers. $upgrade"
+  is_running && [ -n "$(wanted readers)" ] || return 0
+  deadline=$(($(date +%s) + 30))
+  until status=$(as_super word 'srvr more' 2>&1) && echo "$status" | grep -q "^Isolation: .*$checksum"; do
+    [ "$(date +%s)" -lt $deadline ] || fail "$status
+The server does not confirm its readers. Read its log. If it runs an earlier release: $upgrade"
     sleep 0.2
   done
 }
@@ -261,14 +284,16 @@ $old"
   put 644 myid "$data" --backup=numbered
   for file in zoo.cfg backup.env both-cas.pem; do put 644 $file $etc --backup=numbered; done
   store 644 $etc/init-cas.pem <both-cas.pem
-  # An edited zoo.cfg lacks later administrators and passwords.
+  # An edited zoo.cfg lacks later administrators, readers and passwords.
   install_access
+  install_isolation
   $has_password || install_password
   host_rounds=$rounds host_ca=$ca
   save_state
   put 644 servers-ca.pem $etc --backup=numbered
 else
   install_access
+  [ "$(wanted isolation):$(host_isolation)" != true:false ] || say "warning: isolation stays off, because $etc/zoo.cfg has paddock.isolation=false" >&2
   obstacle=$(round_obstacle)
   if is_running; then
     ! has_round || put 600 server.pem $etc
@@ -280,18 +305,23 @@ else
     say "warning: the certificate is not installed, because $obstacle" >&2
   fi
   if is_running && [ "$option" != --restart ]; then
+    confirm_isolation
     [ ! -e $revoked ] || say "installed the revocations"
     [ -z "$(wanted admins)" ] || say "installed the administrators"
+    [ -z "$(wanted readers)" ] || say "installed the readers"
     ! has_round || say "installed the certificate"
     has_round || [ -n "$obstacle" ] || say "the certificate and round $round of --new-ca need install.sh --restart"
     $has_password || say "the new super password needs install.sh --restart"
+    ! lacks_isolation || say "isolation needs install.sh --restart"
     exit 0
   fi
   for directory in "$data" "${log:-$data}"; do
     as_service test -w "$directory" || fail "the user paddock cannot write to $directory. Run: install -d -o paddock -g paddock $directory"
   done
+  install_isolation
   if is_running; then
     check_config
+    confirm_isolation
     [ "$(wanted voters)" -lt 3 ] || as_super -t 60 drain "$(setting server $etc/admin.profile)" >/dev/null ||
       fail "the server was not restarted. Run this again when all servers are healthy.
 If an outage is acceptable, stop paddockd, run install.sh without --restart, and start paddockd"
@@ -308,6 +338,7 @@ fi
 
 check_config
 confirm_access
+confirm_isolation
 if $installed && [ "$option" = --restart ]; then
   systemctl start paddockd
   wait_until_serving >/dev/null || fail "the server does not serve again. Read its log, and repair it before you restart another"

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <utility>
 
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
@@ -61,6 +62,16 @@ bool add_format_2_entry(Inventory& inventory, const std::vector<std::string_view
   return words[2] == "removed" || words[2] == "active";
 }
 
+bool add_format_3_entry(Inventory& inventory, const std::vector<std::string_view>& words) {
+  if (words[0] == "isolated" && words.size() == 1) return !std::exchange(inventory.is_isolated, true);
+  if (words[0] != "reader" || words.size() != 3) return false;
+  const std::string name(words[1]);
+  if (!client_name(name) || inventory.readers.contains(name) || inventory.former_readers.contains(name))
+    return false;
+  (words[2] == "removed" ? inventory.former_readers : inventory.readers).insert(name);
+  return words[2] == "removed" || words[2] == "active";
+}
+
 bool add_entry(Inventory& inventory, const std::vector<std::string_view>& words) {
   if (words[0] == "file" && words.size() == 3) {
     inventory.checksums[std::string(words[1])].emplace(words[2]);
@@ -95,14 +106,14 @@ size_t Inventory::voter_count() const {
   return static_cast<size_t>(std::ranges::count(servers, Role::voter, &Server::role));
 }
 
-bool Inventory::needs_format_2() const {
-  return !admins.empty() || !former_admins.empty() || !revocations.empty() || password_time > 0 ||
-         ca_rounds > 0;
+int Inventory::format() const {
+  if (is_isolated || !readers.empty() || !former_readers.empty()) return 3;
+  const bool has_keys = !admins.empty() || !former_admins.empty() || !revocations.empty();
+  return has_keys || password_time > 0 || ca_rounds > 0 ? 2 : 1;
 }
 
 std::string Inventory::to_text() const {
-  std::string text =
-      fmt::format("# Written by paddock init. Do not edit.\nformat {}\n", needs_format_2() ? 2 : 1);
+  std::string text = fmt::format("# Written by paddock init. Do not edit.\nformat {}\n", format());
   for (const Server& server : servers) {
     text += fmt::format("server {} {} {} {}\n", server.id, server.host, role_name(server.role),
                         server.is_initial ? "initial" : "added");
@@ -110,6 +121,9 @@ std::string Inventory::to_text() const {
   for (const std::string& client : clients) text += fmt::format("client {}\n", client);
   for (const std::string& admin : admins) text += fmt::format("admin {} active\n", admin);
   for (const std::string& admin : former_admins) text += fmt::format("admin {} removed\n", admin);
+  for (const std::string& reader : readers) text += fmt::format("reader {} active\n", reader);
+  for (const std::string& reader : former_readers) text += fmt::format("reader {} removed\n", reader);
+  if (is_isolated) text += "isolated\n";
   for (const auto& [name, earliest] : revocations) text += fmt::format("revoked {} {}\n", name, earliest);
   if (password_time > 0) text += fmt::format("password {}\n", password_time);
   if (ca_rounds > 0) text += fmt::format("ca-rounds {} {}\n", ca_rounds, first_ca);
@@ -129,13 +143,15 @@ Result<Inventory> parse_inventory(std::string_view text) {
     if (line.empty() || line.starts_with('#')) continue;
     if (format.empty()) {
       format = line;
-      if (format == "format 1" || format == "format 2") continue;
-      return make_fault(
-          "line {} is not 'format 1' or 'format 2', so a later release or another program wrote it", number);
+      if (format == "format 1" || format == "format 2" || format == "format 3") continue;
+      return make_fault("line {} is not 'format 1', 2 or 3, so a later release or another program wrote it",
+                        number);
     }
     const std::vector<std::string_view> words = parts_of(line, ' ');
-    if (!add_entry(inventory, words) && !(format == "format 2" && add_format_2_entry(inventory, words)))
-      return make_fault("line {} is invalid", number);
+    const bool is_valid = add_entry(inventory, words) ||
+                          (format != "format 1" && add_format_2_entry(inventory, words)) ||
+                          (format == "format 3" && add_format_3_entry(inventory, words));
+    if (!is_valid) return make_fault("line {} is invalid", number);
   }
   if (inventory.servers.empty()) return make_fault("it lists no server");
   return inventory;

@@ -2,9 +2,10 @@
 //
 // Invariants: every name has passed host_name() or client_name(), so it needs no quoting in a path, a
 // certificate, an ACL, zoo.cfg or a shell. A server's id is its position, from 1. Removed servers keep their
-// entry, so that no other host gets their id. A removed client or administrator keeps its revocation.
+// entry, so that no other host gets their id. A removed client, reader or administrator keeps its
+// revocation.
 //
-// The file has format 1 until it needs a field that release 0.5.0 lacks, and format 2 from then on.
+// The file has the lowest format that can hold it. Release 0.5.0 reads format 1, and 0.6.0 format 2.
 #pragma once
 
 #include <cstddef>
@@ -36,7 +37,7 @@ struct Server {
 
 struct Inventory {
   std::vector<Server> servers;
-  std::set<std::string> clients;  // without administrators
+  std::set<std::string> clients;  // without administrators and readers
   // By path, the checksums that an unedited file can have: before and after a run that may be interrupted.
   std::map<std::string, std::set<std::string>> checksums;
 
@@ -48,6 +49,11 @@ struct Inventory {
   int64_t ca_rounds = 0;                            // the rounds of all CA rotations so far
   std::string first_ca = {};  // if there are rounds: authority_id() of the first CA, which names the ensemble
 
+  // Format 3
+  bool is_isolated = false;
+  std::set<std::string> readers = {};
+  std::set<std::string> former_readers = {};  // may be administrators now
+
   // The servers that have not been removed.
   std::vector<Server> members() const;
   size_t voter_count() const;
@@ -55,7 +61,7 @@ struct Inventory {
   int64_t rotation() const { return (ca_rounds + kRoundsPerRotation - 1) / kRoundsPerRotation; }
   int64_t round() const { return ca_rounds == 0 ? 0 : (ca_rounds - 1) % kRoundsPerRotation + 1; }
   bool trusts_two_cas() const { return ca_rounds % kRoundsPerRotation != 0; }
-  bool needs_format_2() const;
+  int format() const;
   std::string to_text() const;
   friend bool operator==(const Inventory&, const Inventory&) = default;
 };
@@ -65,7 +71,7 @@ Result<Inventory> parse_inventory(std::string_view text);
 
 // A DNS name in lower case, or an IP address in its canonical form without brackets.
 Result<std::string> host_name(std::string_view typed);
-// Also for a further administrator.
+// Also for a reader and a further administrator.
 Result<std::string> client_name(std::string_view typed);
 bool is_ip_address(const std::string& host);
 

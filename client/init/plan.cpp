@@ -28,11 +28,15 @@ Status normalize_directory(std::string& directory) {
   return ok_status();
 }
 
+bool has_names(const Request& request) {
+  return !request.hosts.empty() || !request.observers.empty() || !request.removals.empty() ||
+         !request.clients.empty() || !request.admins.empty() || !request.readers.empty();
+}
+
 Status check_combination(const Request& request) {
-  const bool changes_members =
-      !request.observers.empty() || !request.removals.empty() || !request.admins.empty();
-  const bool has_more =
-      changes_members || request.renews || !request.hosts.empty() || !request.clients.empty();
+  const bool has_more = has_names(request) || request.renews;
+  if (request.isolates && (request.new_ca || request.renews || !request.revocations.empty()))
+    return make_fault("--isolate changes no keys; use --new-ca, --renew and --revoke in a separate run");
   if (request.round && !request.new_ca) return make_fault("--round needs --new-ca");
   if (request.new_ca && (has_more || !request.revocations.empty()))
     return make_fault("--new-ca takes no names; make other changes in a separate run");
@@ -43,12 +47,15 @@ Status check_combination(const Request& request) {
   return ok_status();
 }
 
-// A user is a client or an administrator.
+// A user is a client, a reader or an administrator.
 class Planner {
  public:
   Planner(const Inventory& before, Request request)
       : request_(std::move(request)),
         is_first_run_(before.servers.empty()),
+        // The first command may be repeated, and so may a later --isolate by itself.
+        turns_isolation_on_(request_.isolates && !is_first_run_ &&
+                            (!before.is_isolated || !has_names(request_))),
         plan_{before},
         script_(request_.directory, plan_) {}
 
@@ -80,10 +87,11 @@ class Planner {
     std::set<std::string> seen;
     std::vector<std::string> renewed_users;
     for (auto* names : {&request_.hosts, &request_.observers, &request_.removals, &request_.clients,
-                        &request_.admins, &request_.revocations}) {
+                        &request_.admins, &request_.readers, &request_.revocations}) {
       const bool takes_any = names == &request_.removals || names == &request_.revocations ||
                              (names == &request_.hosts && request_.renews);
-      const bool takes_users = names == &request_.clients || names == &request_.admins;
+      const bool takes_users =
+          names == &request_.clients || names == &request_.admins || names == &request_.readers;
       for (const std::string& typed : std::exchange(*names, {})) {
         const std::string user = takes_any && !is_member(to_lower(typed)) ? find_user(typed) : "";
         const auto name = !user.empty() ? Result<std::string>(user)
@@ -118,11 +126,9 @@ class Planner {
     for (const std::string& name : removed_users_) {
       if (Status removed = remove_user(name); !removed) return removed;
     }
-    for (const auto* names : {&request_.clients, &request_.admins}) {
-      for (const std::string& name : *names) {
-        if (Status added = add_user(name, names == &request_.admins); !added) return added;
-      }
-    }
+    const std::set<std::string> earlier_clients = inventory().clients;
+    if (Status added = add_users(); !added) return added;
+    if (request_.isolates) inventory().is_isolated = true;
     if (inventory().voter_count() == 0) {
       return make_fault(
           "no voter would remain; name the new servers too. If the old ones are lost, see "
@@ -133,6 +139,7 @@ class Planner {
     add_server_steps();
     add_removal_steps();
     add_user_steps();
+    if (turns_isolation_on_) add_isolation_steps(earlier_clients);
     return ok_status();
   }
 
@@ -166,22 +173,38 @@ class Planner {
     return ok_status();
   }
 
-  Status add_user(const std::string& name, bool is_admin) {
-    std::set<std::string>& users = is_admin ? inventory().admins : inventory().clients;
+  Status add_users() {
+    for (const auto& [names, users] : {std::pair(&request_.clients, &inventory().clients),
+                                       std::pair(&request_.admins, &inventory().admins),
+                                       std::pair(&request_.readers, &inventory().readers)}) {
+      for (const std::string& name : *names) {
+        if (Status added = add_user(name, *users); !added) return added;
+      }
+    }
+    return ok_status();
+  }
+
+  // `users`: the inventory's clients, administrators or readers.
+  Status add_user(const std::string& name, std::set<std::string>& users) {
     if (users.contains(name)) return ok_status();
+    const bool is_admin = &users == &inventory().admins;
+    const bool is_client = &users == &inventory().clients;
     const std::string lower = to_lower(name);
-    if (!is_admin && (lower == "zookeeper" || lists(shared_nodes(), "/" + lower)))
+    if (is_client && (lower == "zookeeper" || lists(shared_nodes(), "/" + lower)))
       return make_fault("/{} is shared by all clients; choose another name", lower);
     const std::string known = find_user(name);
     if (is_member(lower) || is_active_user(known))
-      return make_fault("{} is the name of a server, or of another client or administrator; choose another",
-                        name);
+      return make_fault(
+          "{} is the name of a server, or of another client, reader or administrator; choose another", name);
     if (!known.empty() && known != name)
       return make_fault("{} differs only in case from the removed {}; use that name or another", name, known);
-    // A server that has missed the removal would make that client a super user.
+    // A server that has missed the removal would give the new key the old permissions.
     if (!is_admin && inventory().former_admins.contains(name))
-      return make_fault("{} was an administrator; choose another name for a client", name);
-    inventory().former_admins.erase(name);
+      return make_fault("{} was an administrator; choose another name for a {}", name,
+                        is_client ? "client" : "reader");
+    if (is_client && inventory().former_readers.contains(name))
+      return make_fault("{} was a reader; choose another name for a client", name);
+    (is_admin ? inventory().former_admins : inventory().former_readers).erase(name);
     users.insert(name);
     return ok_status();
   }
@@ -195,6 +218,7 @@ class Planner {
     if (!is_active_user(name)) return ok_status();
     inventory().clients.erase(name);
     if (inventory().admins.erase(name) > 0) inventory().former_admins.insert(name);
+    if (inventory().readers.erase(name) > 0) inventory().former_readers.insert(name);
     plan_.revocations.insert(name);
     return ok_status();
   }
@@ -205,11 +229,13 @@ class Planner {
     }
     std::set<std::string> users(request_.clients.begin(), request_.clients.end());
     users.insert(request_.admins.begin(), request_.admins.end());
+    users.insert(request_.readers.begin(), request_.readers.end());
     const bool renews_all = request_.hosts.empty() && users.empty();
     if (renews_all) {
       plan_.renewals.insert(kAdminName);
       users = inventory().clients;
       users.insert(inventory().admins.begin(), inventory().admins.end());
+      users.insert(inventory().readers.begin(), inventory().readers.end());
     }
     for (const Server& server : inventory().members()) {
       if (!renews_all && !lists(request_.hosts, server.host)) continue;
@@ -260,6 +286,8 @@ class Planner {
       purposes.push_back(fmt::format("Lock out {}.", fmt::join(removed_users_, ", ")));
     if (!request_.admins.empty())
       purposes.push_back(fmt::format("Give all permissions to {}.", fmt::join(request_.admins, ", ")));
+    if (!request_.readers.empty())
+      purposes.push_back(fmt::format("Let {} read every znode.", fmt::join(request_.readers, ", ")));
     if (purposes.empty()) return;
     const std::string purpose = fmt::format("{} The servers keep running.", fmt::join(purposes, " "));
     for (const Server& server : inventory().members()) {
@@ -305,7 +333,7 @@ class Planner {
 
   void add_user_steps() {
     for (const std::string& name : request_.clients) {
-      std::string create = script_.as_admin(fmt::format("create /{0} '' x509:CN={0}:cdrwa", name));
+      std::string create = script_.as_admin(fmt::format("create /{} '' {}", name, client_acl(name)));
       // A removal leaves the subtree.
       if (inventory().revocations.contains(name))
         create.insert(0, script_.as_admin(fmt::format("stat /{} >/dev/null 2>&1 || ", name)));
@@ -314,11 +342,31 @@ class Planner {
                   create);
     }
     for (const std::string& name : request_.admins) script_.add_note(handover(name));
+    for (const std::string& name : request_.readers) script_.add_note(handover(name));
+  }
+
+  // With ADMIN, the ACL tools of Kafka and Solr would open the top-level node.
+  std::string client_acl(const std::string& name) const {
+    return fmt::format("x509:CN={}:{}", name, plan_.inventory.is_isolated ? "cdrw" : "cdrwa");
+  }
+
+  void add_isolation_steps(const std::set<std::string>& clients) {
+    for (const std::string& name : clients) {
+      script_.add(
+          "Close each application's top-level node. This replaces its ACL, so add an entry for any other\n"
+          "application that uses the node.",
+          script_.as_admin(fmt::format("setAcl /{} {}", name, client_acl(name))));
+    }
+    script_.add_restarts(
+        "Turn isolation on. The servers restart one at a time. An etcd port needs its users or its own\n"
+        "trust store first; see docs/isolation.md#turn-isolation-on");
   }
 
   std::string handover(const std::string& name) const {
     if (plan_.inventory.clients.contains(name))
       return fmt::format("Give {} to the application.", script_.path(client_directory(name)));
+    if (plan_.inventory.readers.contains(name))
+      return fmt::format("Give {} to the reader.", script_.path(reader_directory(name)));
     return fmt::format("Give {} to the administrator.", script_.path(admin_directory(name)));
   }
 
@@ -336,6 +384,7 @@ class Planner {
   std::string find_user(const std::string& typed) const {
     std::set<std::string> names = plan_.inventory.clients;
     names.insert(plan_.inventory.admins.begin(), plan_.inventory.admins.end());
+    names.insert(plan_.inventory.readers.begin(), plan_.inventory.readers.end());
     names.insert(kAdminName);
     for (const auto& revocation : plan_.inventory.revocations) names.insert(revocation.first);
     const auto found = std::ranges::find(names, to_lower(typed), to_lower);
@@ -344,10 +393,12 @@ class Planner {
 
   bool is_active_user(const std::string& name) const {
     return name == kAdminName || plan_.inventory.clients.contains(name) ||
-           plan_.inventory.admins.contains(name);
+           plan_.inventory.admins.contains(name) || plan_.inventory.readers.contains(name);
   }
 
   Fault unknown(const std::string& name) const {
+    if (plan_.inventory.former_readers.contains(name))
+      return make_fault("{} was removed and is locked out; --reader admits it again", name);
     if (plan_.inventory.revocations.contains(name))
       return make_fault("{} was removed and is locked out; --client or --admin admits it again", name);
     return make_fault("{} is unknown; `paddock init {}` lists the servers and clients", name,
@@ -356,6 +407,7 @@ class Planner {
 
   Request request_;
   const bool is_first_run_;
+  const bool turns_isolation_on_;  // in a running ensemble
   Plan plan_;
   Script script_;
   std::vector<std::string> added_;

@@ -20,13 +20,15 @@ struct Request {
   std::string directory;
   std::vector<std::string> hosts = {};  // a new one becomes a voter
   std::vector<std::string> observers = {};
-  std::vector<std::string> removals = {};  // servers, clients and administrators
+  std::vector<std::string> removals = {};  // servers, clients, readers and administrators
   std::vector<std::string> clients = {};
   bool renews = false;  // the certificates of the named hosts and clients, or else all
   std::vector<std::string> admins = {};
   std::vector<std::string> revocations = {};
   bool new_ca = false;
   std::optional<int64_t> round = {};  // of `new_ca`, instead of the next one
+  std::vector<std::string> readers = {};
+  bool isolates = false;
 };
 
 struct Step {
@@ -36,7 +38,7 @@ struct Step {
 
 struct Plan {
   Inventory inventory;  // without what depends on the clock and the files, which apply_plan() adds
-  std::set<std::string> renewals = {};     // the names of hosts, clients and administrators
+  std::set<std::string> renewals = {};     // the names of hosts, clients, readers and administrators
   std::set<std::string> revocations = {};  // the names whose certificates so far are to be refused
   bool changes_password = false;
   std::vector<Step> steps = {};

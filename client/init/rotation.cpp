@@ -19,6 +19,7 @@ std::string distribution(std::string_view file, const Inventory& inventory, cons
   std::string text = fmt::format("give the new {} to everyone who has a copy of:\n  {}", file,
                                  script.path(admin_directory(kAdminName)));
   for (const std::string& name : inventory.admins) text += "\n  " + script.path(admin_directory(name));
+  for (const std::string& name : inventory.readers) text += "\n  " + script.path(reader_directory(name));
   for (const std::string& name : inventory.clients) text += "\n  " + script.path(client_directory(name));
   return text;
 }

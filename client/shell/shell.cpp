@@ -252,6 +252,9 @@ ExitCode Shell::refuse(ErrorCode err, std::string_view path, std::string_view ad
   const bool is_unseen = connection_ && (err == ErrorCode::no_node || err == ErrorCode::no_auth);
   const std::string about_etcd = is_unseen ? etcd_advice(*this, path) : "";
   if (!about_etcd.empty()) advice = about_etcd;
+  const bool is_unexplained = connection_ && err == ErrorCode::no_auth && advice.empty();
+  const std::string about_isolation = is_unexplained ? isolation_advice_.for_path(*this, path) : "";
+  if (advice.empty()) advice = about_isolation;
   if (advice.empty()) advice = setting_advice(err);
   if (const std::string chroot = err == ErrorCode::no_node && about_etcd.empty() ? missing_chroot() : "";
       !chroot.empty()) {

@@ -18,6 +18,7 @@
 #include "client/shell/input/notices.h"
 #include "client/shell/input/path_rules.h"
 #include "client/shell/input/words.h"
+#include "client/shell/isolation_advice.h"
 #include "client/shell/output/output.h"
 #include "client/shell/profile_scope.h"
 
@@ -112,6 +113,8 @@ class Shell {
     source_ = std::move(source);
   }
 
+  IsolationAdvice& isolation_advice() { return isolation_advice_; }
+
  private:
   // Returns `usual`, unless the profile applies to only one of it and `servers`.
   Result<cli::Target> target_for(const std::vector<HostPort>& servers, const cli::Target& usual) const;
@@ -137,6 +140,7 @@ class Shell {
   std::vector<std::string> history_;
   bool quitting_ = false;
   bool closed_by_user_ = false;
+  IsolationAdvice isolation_advice_;
   std::function<bool(std::string_view, std::string&)> source_;
 
   std::mutex events_lock_;

@@ -26,7 +26,9 @@ init::Request init_request(const shell::Arguments& arguments) {
                         .renews = arguments.has("--renew"),
                         .admins = list("--admin"),
                         .revocations = list("--revoke"),
-                        .new_ca = arguments.has("--new-ca")};
+                        .new_ca = arguments.has("--new-ca"),
+                        .readers = list("--reader"),
+                        .isolates = arguments.has("--isolate")};
   // 0 is no round, so the plan reports it.
   if (arguments.has("--round")) request.round = parse_number(arguments.text("--round")).value_or(0);
   for (size_t i = 1; i < arguments.count(); ++i) request.hosts.push_back(arguments.at(i));
@@ -46,6 +48,8 @@ void show_init_result(shell::Output& out, const init::Plan& plan, const init::Ap
   const auto& admins = plan.inventory.admins;
   if (!admins.empty())
     text += fmt::format("\n# Administrators: {} {}", init::kAdminName, fmt::join(admins, " "));
+  const auto& readers = plan.inventory.readers;
+  if (!readers.empty()) text += fmt::format("\n# Readers: {}", fmt::join(readers, " "));
   std::vector<std::string> commands;
   std::vector<std::string> notes;
   for (const init::Step& step : plan.steps) {
@@ -57,6 +61,8 @@ void show_init_result(shell::Output& out, const init::Plan& plan, const init::Ap
   out.show(text, {{"servers", servers},
                   {"clients", clients},
                   {"admins", admins},
+                  {"readers", readers},
+                  {"isolated", plan.inventory.is_isolated},
                   {"ca_round", plan.inventory.round()},
                   {"notes", notes},
                   {"written", applied.written},
@@ -95,16 +101,20 @@ shell::Command init_command() {
       .summary = "write the files of a secure ensemble, and print the commands that install them",
       .flags = {{"--client", "NAMES",
                  "issue certificates and profiles for these applications, as in web,jobs"},
+                {"--isolate", "", "keep applications out of each other's top-level nodes"},
                 {"--observer", "HOSTS", "add these servers as observers"},
                 {"--admin", "NAMES", "issue certificates and profiles for these further administrators"},
-                {"--remove", "NAMES", "remove these servers, or lock out these clients and administrators"},
+                {"--reader", "NAMES",
+                 "issue certificates and profiles that read every znode and change nothing"},
+                {"--remove", "NAMES",
+                 "remove these servers, or lock out these clients, readers and administrators"},
                 {"--revoke", "NAMES",
-                 "lock out the keys of these clients and administrators, and issue new ones"},
+                 "lock out the keys of these clients, readers and administrators, and issue new ones"},
                 {"--new-ca", "", "prepare the next of the three rounds that replace the CAs"},
                 {"--round", "N", "with --new-ca: prepare this round again"},
                 {"--renew", "", "renew the certificates of the named hosts and clients, or else all"}},
-      .examples = {"init prod zk1 zk2 zk3", "init prod --client web", "init prod zk4 zk5",
-                   "init prod --renew", "init prod --revoke web"},
+      .examples = {"init prod zk1 zk2 zk3 --isolate", "init prod --client web", "init prod --reader bob",
+                   "init prod zk4 zk5", "init prod --renew", "init prod --revoke web"},
       .least = 1,
       .most = shell::kAnyNumber,
       .paths = 0,

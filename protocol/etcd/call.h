@@ -47,6 +47,8 @@ struct Caller {
   // What its listener serves besides the status pages.
   bool has_grpc = true;
   bool has_gateway = true;
+  bool has_tls_listener = false;  // also if that accepts plaintext
+  std::string subject{};          // of a verified client certificate (RFC 2253), also for the JSON gateway
 };
 
 struct CallEvent {

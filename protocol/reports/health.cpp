@@ -12,6 +12,7 @@
 
 #include "protocol/reports/access_findings.h"
 #include "protocol/reports/duplicate_ids.h"
+#include "protocol/reports/isolation_findings.h"
 #include "protocol/reports/link_findings.h"
 #include "protocol/reports/replica_comparison.h"
 #include "protocol/reports/server_findings.h"
@@ -360,6 +361,7 @@ void check_one(const ServerReport& report, const ServerFindings& out) {
   if (report.scrub) check_storage(*report.scrub, out);
   check_ports(report.ports, out);
   for (const Finding& f : access_findings(report)) out.add(f.what, f.severity, f.note, f.text, f.remedy);
+  check_isolation_weaknesses(report, out);
   check_pending_addresses(report.ports, out);
   check_load(report, out);
   check_history(report, out);
@@ -696,6 +698,9 @@ std::string_view name_of(Condition condition) {
                                                                   "certificate_expiry",
                                                                   "revocations_unusable",
                                                                   "revocations_differ",
+                                                                  "isolation_differs",
+                                                                  "readers_differ",
+                                                                  "isolation_weakened",
                                                                   "services_hidden",
                                                                   "storage_corrupt",
                                                                   "storage_repaired",
@@ -780,6 +785,7 @@ std::vector<Finding> check_ensemble(const Reports& received, const std::optional
     check_loopback(reports[i], reports, out);
     for (const Finding& f : compare_revocations(reports[i], reports))
       out.add(f.what, f.severity, f.note, f.text, f.remedy);
+    check_isolation(reports[i], reports, out);
     check_ignored_members(reports[i], reports, out);
     if (membership) check_votes(reports[i], *membership, out);
     if (is_comparable(reports[i])) compare(reports[i], baseline, reports.size(), out);

@@ -24,6 +24,7 @@ constexpr std::string_view kProcessLine = "Peer process: ";
 constexpr std::string_view kLoopbackLine = "Peer ports on loopback: ";
 constexpr std::string_view kRevocationsLine = "Revoked certificates: ";
 constexpr std::string_view kHiddenServicesLine = "Hidden services: ";
+constexpr std::string_view kIsolationLine = "Isolation: ";
 constexpr std::string_view kPendingAddressLine = "Pending address: ";
 constexpr std::string_view kIgnoredInFilesLine = "Ignored in files: ";
 constexpr std::string_view kIgnoredInDataLine = "Ignored in data: ";
@@ -98,6 +99,12 @@ void append_access_lines(const PortsReport& report, std::string& text) {
         kMaxSentenceBytes);
   }
   if (!report.hidden_services.empty()) append_fields(text, kHiddenServicesLine, {report.hidden_services});
+  if (const IsolationReport& own = report.isolation; own.is_in_use()) {
+    append_fields(text, kIsolationLine,
+                  {own.is_on ? "on" : "off", std::to_string(own.readers), own.readers_checksum,
+                   own.skips_acl ? "skip_acl" : "-", own.has_open_root ? "open_root" : "-",
+                   own.has_computable_passwords ? "computable_passwords" : "-"});
+  }
 }
 
 void parse_access_line(std::string_view line, PortsReport& report) {
@@ -106,6 +113,13 @@ void parse_access_line(std::string_view line, PortsReport& report) {
                                           parse_number(list[3]).value_or(0)};
   } else if (const auto path = fields_after(kHiddenServicesLine, line); !path.empty()) {
     report.hidden_services = path[0];
+  } else if (const auto own = fields_after(kIsolationLine, line); own.size() >= 6) {
+    report.isolation = {.is_on = own[0] == "on",
+                        .readers = std::max<int64_t>(parse_number(own[1]).value_or(0), 0),
+                        .readers_checksum = own[2],
+                        .skips_acl = own[3] != "-",
+                        .has_open_root = own[4] != "-",
+                        .has_computable_passwords = own[5] != "-"};
   }
 }
 

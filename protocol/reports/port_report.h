@@ -97,6 +97,20 @@ struct RevocationReport {
   int64_t latest = 0;     // the latest time in the list
 };
 
+// paddock.isolation and paddock.reader.NAME
+struct IsolationReport {
+  bool is_on = false;
+  int64_t readers = 0;
+  std::string readers_checksum{};  // of their subjects
+  // What defeats them
+  bool skips_acl = false;
+  bool has_open_root = false;  // every client may change "/"
+  bool has_computable_passwords = false;
+
+  // Otherwise the server reports nothing, like an earlier release.
+  bool is_in_use() const { return is_on || readers > 0; }
+};
+
 // A reload has given another member a new address, and the reporting server still uses the old one.
 struct PendingAddress {
   int64_t server = 0;
@@ -136,6 +150,7 @@ struct PortsReport {
   std::vector<PendingAddress> pending_addresses{};
   IgnoredMembers ignored{};
   std::vector<DuplicateIdReport> duplicate_ids{};
+  IsolationReport isolation{};
 };
 
 // Selects PortsReport::certificates from all that a server has loaded, the most urgent first.

@@ -241,6 +241,7 @@ constexpr auto kKeys = std::to_array<KnownKey>({
     {"paddock.idlePollUs", kPropertyNumber},
     {"paddock.ioThreads", kPropertyNumber},
     {"paddock.ioThreadsMinConnections", kPropertyNumber},
+    {"paddock.isolation", kFlag},
     {"paddock.keeperExtensions", kFlag},
     {"paddock.lastCounter", kPropertyNumber},
     {"paddock.leaderPriority"},
@@ -415,6 +416,7 @@ constexpr auto kFreeGroups = std::to_array<std::string_view>({
     "jmx.log4j.",
     "messageTracker.",
     "metricsProvider.",
+    "paddock.reader.",
     "pathStats.",
     "superUser.",
 });

@@ -83,6 +83,8 @@ bool Calls::open(CallEvent&& event) {
   for (const auto& extension : extensions_) {
     if (extension->serves(call.method)) call.extension = extension.get();
   }
+  // If the users are not known yet, start() or authorize() checks this later.
+  if (host_.can_serve() && !admit_caller(call)) return false;
   // Watchers of a leader that has died reconnect during the election, and "no leader" would be fatal to them.
   if (call.require_leader && has_been_leaderless(host_.options().no_leader_grace_ms / 2)) {
     end(call, {Error::no_leader});
@@ -155,6 +157,20 @@ bool Calls::check(Call& call) {
   return true;
 }
 
+std::string_view Calls::refusal(const Call& call) const {
+  if (!call.caller || call.method == Method::probe) return {};
+  for (const auto& extension : extensions_) {
+    if (const std::string_view reason = extension->refusal(*call.caller); !reason.empty()) return reason;
+  }
+  return {};
+}
+
+bool Calls::admit_caller(Call& call) {
+  const std::string_view reason = refusal(call);
+  if (!reason.empty()) end(call, {Error::permission_denied, std::string(reason)});
+  return reason.empty();
+}
+
 void Calls::identify(Call& call) {
   if (std::exchange(call.is_identified, true)) return;
   static const Caller unknown_caller;
@@ -184,6 +200,7 @@ void Calls::start(Call& call) {
     const auto* probe = std::get_if<ProbeRequest>(&call.request);
     return probe != nullptr && probe->serializable ? reply(call, {}) : park(call, Stage::parked);
   }
+  if (!admit_caller(call)) return;
   if (const MemberRole role = own_role(host_); role != MemberRole::voter && needs_membership(call)) {
     // An installer takes a response as the sign that this member votes, and then stops the next one.
     if (role == MemberRole::future_voter) return park(call, Stage::parked);
@@ -272,6 +289,7 @@ Error Calls::check_permissions(const Call& call, const Request& request) const {
 Error Calls::authorize(CallId id, const Request& request) {
   Call* call = find(id);
   if (call == nullptr) return Error::stopped;
+  if (!refusal(*call).empty()) return Error::permission_denied;
   identify(*call);
   return check_permissions(*call, request);
 }

@@ -134,6 +134,10 @@ class Calls {
   void start(Call& call);
   void park(Call& call, Stage stage);
   void retry_parked();
+  // Requires: the store is ready.
+  std::string_view refusal(const Call& call) const;
+  // False: the call has ended.
+  bool admit_caller(Call& call);
   void identify(Call& call);
   Error check_permissions(const Call& call, const Request& request) const;
   replica::RequestInfo info_of_call(const Call& call, std::string_view key, size_t bytes) const;

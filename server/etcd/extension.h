@@ -110,6 +110,8 @@ class Extension {
   virtual bool has_work() const { return false; }
 
   // --- Permissions. The store is ready during these calls.
+  // Why the caller may not use the port at all, or empty. Health checks are exempt.
+  virtual std::string_view refusal(const Caller& /*caller*/) const { return {}; }
   // Called once for each call. A stream keeps its identity.
   virtual void identify(std::string_view /*token*/, const Caller& /*caller*/, Identity& /*identity*/) {}
   // Checks a request of one of the service's own methods. A write is checked on the leader, with `plan`. A

@@ -6,10 +6,24 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace paddock::etcd {
+
+// Whom a TLS listener serves while etcd's users are disabled. If it trusts the CAs of the ZooKeeper clients,
+// each of them could otherwise read and change every key.
+struct CertificateRules {
+  using Subjects = std::set<std::string, std::less<>>;
+  enum class Admitted : uint8_t { everybody, all_but_readers, super_users };
+
+  Admitted admitted = Admitted::everybody;
+  std::string first_super_user{};  // empty: none
+  // A reload replaces these.
+  Subjects super_users{};
+  Subjects readers{};
+};
 
 struct ServiceOptions {
   // Whether this server has an etcd port. A server without one still does a leader's work when it leads.
@@ -60,8 +74,9 @@ struct ServiceOptions {
   // The Budget of long responses in one turn of the event loop. The other long jobs get multiples of it.
   int64_t slice_units = 4096;
 
-  bool requires_certificates = false;  // the port does, so keys are hidden as with authentication
-  int64_t max_auth_failures = 0;       // per minute and address, at the start; 0: no limit
+  bool requires_certificates = false;    // the port does, so keys are hidden as with authentication
+  int64_t max_auth_failures = 0;         // per minute and address, at the start; 0: no limit
+  CertificateRules certificate_rules{};  // at the start
   int64_t token_ttl_ms = 300'000;
   int bcrypt_cost = 10;
   std::string root_password{};  // if it is set, authentication is enabled before a client is served

@@ -37,7 +37,7 @@ Permissions Viewer::evaluate(const znode::AclView& acl) const {
 }
 
 Permissions Viewer::permissions(std::string_view acl) const {
-  if (acl.empty()) return {};
+  if (acl.empty()) return evaluate({});
   const auto list = jute::decoded<znode::AclView>(acl);
   return list ? evaluate(*list) : without_acl();
 }

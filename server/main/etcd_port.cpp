@@ -169,6 +169,8 @@ void EtcdPort::run_in_background(etcd::Job job) {
 void EtcdPort::adjust(const Settings& settings) {
   max_auth_failures_ = settings.etcd.service.max_auth_failures;
   authentication_.set_max_auth_failures(max_auth_failures_);
+  authentication_.set_subjects(settings.zookeeper.access.super_subjects,
+                               settings.zookeeper.access.reader_subjects);
   if (server_ && server_->tls() != nullptr) server_->tls()->look();
 }
 

@@ -265,6 +265,8 @@ void Service::client_certified(ConnectionId connection, std::string_view subject
   znode::Identities proved = znode::certificate_identities(subject, impl_->state.options());
   if (impl_->options.access.super_subjects.contains(subject) && proved.back().scheme != "super")
     proved.push_back({"super", std::string(subject)});
+  if (impl_->options.access.reader_subjects.contains(subject) && !znode::is_super_user(proved))
+    proved.push_back({std::string(znode::kReaderScheme), std::string(subject)});
   add_identities(*found, proved);
 }
 
@@ -449,11 +451,12 @@ void Service::set_disk_space(std::optional<uint64_t> free_bytes, int64_t garbage
 
 namespace {
 
-// A connection keeps its identities, so a client must reconnect to gain or lose the super user's.
+// A connection keeps its identities, so a client must reconnect to gain or lose a role.
 void close_if_role_changes(ClientTable& clients, const AccessOptions& before, const AccessOptions& after) {
   const auto changes = [&](const znode::Identity& identity) {
     return identity.scheme == "x509" &&
-           before.super_subjects.contains(identity.id) != after.super_subjects.contains(identity.id);
+           (before.super_subjects.contains(identity.id) != after.super_subjects.contains(identity.id) ||
+            before.reader_subjects.contains(identity.id) != after.reader_subjects.contains(identity.id));
   };
   std::vector<ConnectionId> affected;
   clients.for_each([&](const ClientConnection& connection) {
@@ -477,6 +480,7 @@ void Service::adjust(const Options& options, Now now) {
   if (own.access.sasl && options.access.sasl) own.access.sasl->passwords = options.access.sasl->passwords;
   close_if_role_changes(impl_->clients, own.access, options.access);
   own.access.super_subjects = options.access.super_subjects;
+  own.access.reader_subjects = options.access.reader_subjects;
   impl_->authentication.adjust();
   impl_->handshake.adjust(now.monotonic);
 }

@@ -12,7 +12,7 @@ from typing import NamedTuple
 TOP = Path(__file__).resolve().parents[2]
 KEYS, EVENTS, WORDS = "docs/configuration.md", "docs/log-events.md", "docs/four-letter-words.md"
 # Their names are an operator's choice, or are read by zab::MembershipLines.
-FREE = {"server.N", "group.N", "weight.N", "version", "authProvider.N"}
+FREE = {"server.N", "group.N", "weight.N", "version", "authProvider.N", "paddock.reader.NAME"}
 STRING = r'"(?:[^"\\\n]|\\.)*"'
 TOKEN = re.compile(rf"//[^\n]*|/\*.*?\*/|R\"\(.*?\)\"|'(?:[^'\\]|\\.)'|{STRING}(?:\s*{STRING})*", re.DOTALL)
 # Neighbouring statements have no part in a call; a string may hold a ';'.

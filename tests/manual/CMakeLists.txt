@@ -39,6 +39,13 @@ if(TARGET paddockd AND TARGET paddock AND NOT PADDOCK_SANITIZE)
   paddock_needs_commit(${PADDOCK_PREVIOUS_RELEASE} manual_jobs_all)
   set_tests_properties(manual_jobs_all PROPERTIES TIMEOUT 3600 ENVIRONMENT PADDOCK_TEST_LIMIT_S=3540)
 
+  set(isolation "${CMAKE_CURRENT_SOURCE_DIR}/isolation_jobs.py" $<TARGET_FILE:paddockd>)
+  set(last_release_without_isolation 77010994)  # 0.6.0
+  paddock_directory_test(manual_isolation ${isolation} Running)
+  paddock_directory_test(manual_isolation_upgrade ${isolation} --commit ${last_release_without_isolation} Upgraded)
+  set_tests_properties(manual_isolation manual_isolation_upgrade PROPERTIES LABELS packages)
+  paddock_needs_commit(${last_release_without_isolation} manual_isolation_upgrade)
+
   set(keys "${CMAKE_CURRENT_SOURCE_DIR}/init_jobs.py" $<TARGET_FILE:paddockd>)
   set(first_release_with_init d2a40ff7)  # 0.5.0
   paddock_directory_test(manual_revocation ${keys} Revocation)

@@ -18,6 +18,9 @@ class Job(Enum):
     PROTECT_NODE = "Protect a node with an ACL", "access-control.md", "Protect a node with an ACL"
     PROTECT_CURATOR = "Keep Curator's nodes private", "connecting.md", "Keep Curator's nodes private"
     PROTECT_KAFKA = "Keep Kafka's nodes private", "connecting.md", "Keep Kafka's nodes private"
+    ISOLATE = "Turn isolation on", "isolation.md", "Turn isolation on"
+    END_ISOLATION = "Turn isolation off", "isolation.md", "Turn isolation off"
+    ADD_READER = "Add a reader", "isolation.md", "Add a reader"
     CRON = "Run a cron job on one of several hosts", "shell-locks.md", "Run a cron job on one of several hosts"
 
     STOP = "Stop a server for maintenance", "operating.md", "Stopping a server for maintenance"

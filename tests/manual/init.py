@@ -53,6 +53,41 @@ class Init(cases.ServerCase):
         for command, expected in commands_in("\n".join(runs)):
             self.assertEqual((self.paddock(*command.split()[1:]).strip(), self.errors), (expected.strip(), ""))
 
+    def test_isolation_and_readers_need_format_3_and_nothing_changes_without_them(self):
+        def config():
+            return (self.prod / "servers/zk1/zoo.cfg").read_text()
+        self.assertIn("x509:CN=web:cdrwa", self.create()["commands"][-1])
+        self.assertNotRegex(config(), "isolation|reader")
+        self.assert_refused(["--isolate", "--renew"], "in a separate run")
+        first = self.init("--isolate")
+        self.assertEqual([command.split()[-2:] for command in first["commands"][:2]], [["/web", "x509:CN=web:cdrw"], ["--restart", "root@zk1"]])
+        self.assertEqual(self.init("--isolate")["commands"], first["commands"])
+        added = self.init("--client", "shop", "--reader", "bob", "--isolate")
+        self.assertEqual((added["isolated"], added["readers"]), (True, ["bob"]))
+        self.assertTrue(added["commands"][-1].endswith("create /shop '' x509:CN=shop:cdrw"))
+        self.assertRegex(config(), "(?s)\npaddock.isolation=true\n.*\npaddock.reader.bob=CN=bob\n")
+        self.assertIn("\nformat 3\n", (self.prod / "inventory").read_text())
+
+    def test_a_readers_key_is_treated_like_any_other(self):
+        key = "readers/bob/client.pem"
+        self.init("zk1", "--reader", "bob", "--admin", "carol")
+        self.assertTrue(self.verifies(key, "clients"))
+        self.assert_refused(["--client", "bob"], "another client, reader or administrator")
+        for words in (["--renew"], ["--renew", "bob"], ["--revoke", "bob"]):
+            self.assertIn(key, self.init(*words)["written"], words)
+        self.assertIn("CN=bob", (self.prod / "servers/zk1/revoked-certificates").read_text())
+        self.assertIn("prod/readers/bob", self.init("--new-ca")["notes"][0])
+        self.assertIn(key, self.init("--new-ca")["written"])
+        self.init("--new-ca")
+        self.assertTrue(self.verifies(key, "clients"))
+
+        self.init("--remove", "bob,carol")
+        self.assertNotIn("bob", (self.prod / "servers/zk1/zoo.cfg").read_text())
+        self.assert_refused(["--client", "bob"], "bob was a reader")
+        self.assert_refused(["--reader", "carol"], "carol was an administrator")
+        self.assert_refused(["--revoke", "bob"], "--reader admits it again")
+        self.assertIn(key, self.init("--reader", "bob")["written"])
+
     def test_secrets_are_private_and_only_where_they_are_needed(self):
         self.create()
         files = self.files()

@@ -99,7 +99,7 @@ class SecureEnsemble(JobCase):
 
     def assert_application_has_its_node(self):
         self.assertEqual(self.shell(f"{AS_WEB} -c 'get --fresh /web/greeting' -c 'getAcl /web/greeting' -c 'getAcl /web'"),
-                         "hello\n" + "'x509,'CN=web\n: cdrwa\n" * 2)
+                         "hello\n'x509,'CN=web\n: cdrwa\n'x509,'CN=web\n: cdrw\n")
 
     def set_up(self):
         self.follow(Job.CREATE)

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Adds TLS, revokes a certificate and protects nodes as the manual does, while a client writes: security_jobs.py SERVER [test names]"""
 import json
-import shlex
 import sys
 from pathlib import Path
 
@@ -15,6 +14,9 @@ from manual.jobs import PLAIN_SERVERS, JobCase, is_selected
 from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S
 
 NO_PERMISSION = 4
+AS_KAFKA = "paddock --profile prod/clients/kafka/kafka.profile"
+JAVA = f"java {' '.join(SHORT_RUN)}"
+NEIGHBOR, TOPICS = (Path(__file__).resolve().with_name(name) for name in ("Neighbor.java", "Topics.java"))
 
 
 class RunningEnsemble(JobCase):
@@ -89,41 +91,61 @@ class Mistakes(JobCase):
 
 
 class PrivateNodes(JobCase):
-    def test_other_applications_get_only_what_the_manual_says_of_curators_and_kafkas_nodes(self):
+    def test_kafka_and_curator_work_side_by_side_and_learn_nothing_of_each_other(self):
         missing.require("javac")
         self.create()
         self.start_writer()
-        self.enter("paddock init prod --client shop")
         for name in FIRST:  # Java's clients must also connect while a revocation list is in force
             self.hosts[name].run("echo 1 CN=former >/etc/paddock/revoked-certificates")
-        self.do(self.protect_curator, self.protect_kafka)
+        self.start_kafka()
+        self.start_curator()
+        self.check_both("before")
+        leader = self.hosts[self.wait_healthy()]
+        leader.run("systemctl crash paddockd")
+        self.check_both("during")
+        leader.run("systemctl start paddockd")
+        self.wait_healthy()
+        self.check_both("after")
+        self.assertIsNone(self.broker.poll())
+        self.assertNotIn("NoAuth", self.shell("cat kafka.log"))
 
-    def assert_stranger(self, code, *commands):
-        for command in commands:
-            self.shell(f"paddock --profile prod/clients/shop/shop.profile -c 'sync /' -c {shlex.quote(command)}", code=code)
-
-    def protect_curator(self):
-        source, start, protect = Job.PROTECT_CURATOR.blocks()
-        self.shell(f"{AS_WEB} create /web/earlier open")
-        self.shell("cat >prod/clients/web/Private.java", typed=source)
-        self.shell(f"cd prod/clients/web; export CLASSPATH='{cases.options.curator}/*' JDK_JAVA_OPTIONS='{' '.join(SHORT_RUN)}'\n{start}")
-        self.assertEqual(self.shell(f"{AS_WEB} get --fresh /web/config/password"), "hidden\n")
-        self.assert_stranger(NO_PERMISSION, "get /web/config/password", "set /web/config/password x", "ls /web/config", "create /web/config/a")
-        self.assert_stranger(0, "get /web/earlier")
-        self.replay(protect)
-        self.assert_stranger(NO_PERMISSION, "get /web/earlier")
-
-    def protect_kafka(self):
+    def start_kafka(self):
         admit, settings = Job.PROTECT_KAFKA.blocks()
         self.replay(admit)
         own = "broker.id=1\nlog.dirs=kafka-logs\nlisteners=PLAINTEXT://127.0.0.1:9092\nzookeeper.connection.timeout.ms=100000\n"
         self.shell("rm -rf /etc/kafka; cp -r prod/clients/kafka /etc/kafka; cat >server.properties", typed=f"{settings}\n{own}")
-        broker = self.spawn(self.operator, f"exec java {' '.join(SHORT_RUN)} -cp '{cases.options.kafka}/*' kafka.Kafka server.properties &>kafka.log")
+        self.broker = self.spawn(self.operator, f"exec {JAVA} -cp '{cases.options.kafka}/*' kafka.Kafka server.properties &>kafka.log")
         self.wait_until("paddock ls /kafka/brokers/ids; paddock get /kafka/controller; tail -n 5 kafka.log", r'"brokerid":1')
-        broker.kill()
-        self.assert_stranger(0, "get /kafka/cluster/id", "ls /kafka/brokers/topics", "ls /kafka/config/topics", "create /kafka/consumers/a")
-        self.assert_stranger(NO_PERMISSION, "set /kafka/cluster/id x", "create /kafka/admin/delete_topics/a", "ls /kafka/config/users",
-                             "ls /kafka/config/brokers")
+
+    def start_curator(self):
+        source, start = Job.PROTECT_CURATOR.blocks()
+        prefix = f"cd prod/clients/web; export CLASSPATH='{cases.options.curator}/*' JDK_JAVA_OPTIONS='{' '.join(SHORT_RUN)}'\n"
+        self.shell("cat >prod/clients/web/Private.java", typed=source)
+        self.shell(prefix + start)
+        self.assertEqual(self.shell(f"{AS_WEB} get --fresh /web/config/password"), "hidden\n")
+        self.curator = self.spawn(self.operator, f"{prefix}exec {start.replace('Private.java', str(NEIGHBOR))} 2>curator.log")
+        # Kafka's certificate watches the whole tree meanwhile.
+        self.spawn(self.operator, f"exec {AS_KAFKA} watch / >seen-by-kafka")
+        self.wait_for_kafkas_watch("start")
+
+    def wait_for_kafkas_watch(self, name):
+        self.wait_until(f"{AS_KAFKA} create -s /kafka/mark-{name} >/dev/null; cat seen-by-kafka", f"/kafka/mark-{name}")
+
+    def check_both(self, name):
+        """Each application writes a node with this name, and cannot find that of the other."""
+        self.shell(f"{JAVA} -cp '{cases.options.kafka}/*' {TOPICS} {name}")
+        self.assertEqual(self.shell(f"{AS_KAFKA} -c 'sync /' -c 'getAcl /kafka/brokers/topics/{name}'"), "Sync is OK\n'world,'anyone\n: cdrwa\n")
+        print(name, file=self.curator.stdin, flush=True)
+        self.assertEqual(self.read_line(self.curator), f"wrote {name}; of Kafka it has seen []\n")
+        self.assertEqual(self.shell(f"{AS_WEB} get --fresh /web/orders/{name}"), "hidden\n")
+        for profile, node, secret in ((AS_KAFKA, f"/web/orders/{name}", "orders|hidden"), (AS_WEB, f"/kafka/brokers/topics/{name}", "brokers|cluster")):
+            top = "/" + node.split("/")[1]
+            for command in (f"get {node}", f"stat {node}-missing", f"set {node} x", f"delete {node}", f"ls {top}", f"history {node}",
+                            f"setquota -N 1 {top}"):
+                self.shell(f"{profile} {command}", code=NO_PERMISSION)
+            self.assertNotRegex(self.shell(f"{profile} -c 'tree /' -c 'history -r /'", code=NO_PERMISSION), secret)
+        self.wait_for_kafkas_watch(name)
+        self.assertNotIn("/web/", self.shell("cat seen-by-kafka"))
 
 
 if __name__ == "__main__":

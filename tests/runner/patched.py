@@ -7,7 +7,7 @@ from runner.sources import TOP, project_files
 TREE = TOP / "build/mutants/tree"
 
 
-def copy_tree(replaced=None):
+def copy_tree(replaced=None, tree=TREE):
     """Copies the repository, with the texts of `replaced` {path: text} in place of its own.
 
     Unchanged files keep their times, so that little is built again.
@@ -15,7 +15,7 @@ def copy_tree(replaced=None):
     replaced = replaced or {}
     wanted = {*project_files(TOP), *replaced}
     for name in wanted:
-        target = TREE / name
+        target = tree / name
         content = replaced[name].encode() if name in replaced else (TOP / name).read_bytes()
         if target.exists() and target.read_bytes() == content:
             continue
@@ -23,14 +23,14 @@ def copy_tree(replaced=None):
         target.write_bytes(content)
         if name not in replaced:
             shutil.copymode(TOP / name, target)
-    for name in set(project_files(TREE)) - wanted:
-        (TREE / name).unlink()
+    for name in set(project_files(tree)) - wanted:
+        (tree / name).unlink()
 
 
-def configure():
+def configure(tree=TREE):
     boost = TOP / "build/boost"  # see scripts/install-dependencies
     subprocess.run(["cmake", "--preset", "release", *([f"-DBoost_ROOT={boost}"] if boost.exists() else [])],
-                   cwd=TREE, check=True, stdout=subprocess.DEVNULL)
+                   cwd=tree, check=True, stdout=subprocess.DEVNULL)
 
 
 def apply(patch, *options, tree=TREE):
@@ -46,8 +46,8 @@ def applies(patch, tree=TREE):
     return done.returncode == 0
 
 
-def builds(name, target):
-    done = subprocess.run(["nice", "cmake", "--build", "--preset", "release", "--target", target], cwd=TREE, capture_output=True,
+def builds(name, target, tree=TREE):
+    done = subprocess.run(["nice", "cmake", "--build", "--preset", "release", "--target", target], cwd=tree, capture_output=True,
                           text=True, check=False)
     if done.returncode != 0:
         print(f"{name} does not compile:\n{done.stdout[-3000:]}", flush=True)

@@ -48,6 +48,20 @@ paddock_unit_test(server/history THREADS LINKS tests/disks)
 paddock_unit_test(server/replica LINKS tests/support/replica)  # with the ZooKeeper front end
 paddock_unit_test(server/etcd LINKS tests/support/replica tests/support/etcd)
 target_sources(test_server_etcd PRIVATE server_replica/client.cpp server_replica/ensemble.cpp server_replica/fake_disk.cpp)
+# Isolation and readers span several modules.
+file(GLOB isolation_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/isolation/*.cpp")
+paddock_test(NAME isolation LABELS unit LINKS tests/disks tests/support/etcd tests/support/replica
+  SOURCES ${isolation_sources} server_etcd/cluster.cpp server_replica/client.cpp server_replica/ensemble.cpp
+    server_replica/fake_disk.cpp server_replica/server.cpp)
+add_dependencies(unit_tests test_isolation)
+paddock_sanitized_test(asan isolation)
+if(PADDOCK_PYTHON AND NOT PADDOCK_SANITIZE)
+  set(isolation_mutants ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/isolation/mutants.py")
+  paddock_add_test(NAME isolation_mutants_apply COMMAND ${isolation_mutants} --check)
+  paddock_add_test(NAME isolation_mutants COMMAND ${isolation_mutants})
+  paddock_prerequisite(isolation_mutants COMMAND ${isolation_mutants} --build)
+  set_tests_properties(isolation_mutants_apply isolation_mutants PROPERTIES LABELS unit TIMEOUT 3600)
+endif()
 paddock_unit_test(server/etcd_entry)
 paddock_unit_test(server/etcd/port THREADS)
 paddock_unit_test(server/store THREADS LINKS tests/records tests/disks)

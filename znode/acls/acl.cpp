@@ -76,14 +76,14 @@ class Repetitions {
 }  // namespace
 
 bool allows(const AclView& acl, int32_t wanted_perms, const Identities& who, const Options& options) {
+  const bool wants_read = (wanted_perms & client::kPermRead) != 0;
+  if (!wants_read && is_reader(who)) return false;
   if (acl.empty()) return true;
   const client::Acl& first = acl.items.front();
   if ((first.perms & wanted_perms) != 0 && is_anyone(first.id)) return true;
   if (is_reserved_acl(acl)) return false;
   if (options.skip_acl) return true;
-  for (const Identity& identity : who) {
-    if (identity.scheme == "super") return true;
-  }
+  if (is_super_user(who) || has_scheme(who, kReaderScheme)) return true;
   return std::any_of(acl.begin(), acl.end(), [&](const client::Acl& entry) {
     return (entry.perms & wanted_perms) != 0 && (is_anyone(entry.id) || is_matched(entry.id, who, options));
   });

@@ -2,6 +2,7 @@
 // lists, their fix-up at create and setACL, and the table that interns them. Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -16,7 +17,8 @@
 
 namespace paddock::znode {
 
-// What a connection has proved about itself. ("super", ...) may do everything.
+// What a connection has proved about itself. ("super", ...) may do everything. ("reader", ...) may read
+// everything and change nothing, unless the connection is also a super user.
 struct Identity {
   std::string scheme;
   std::string id;
@@ -24,6 +26,17 @@ struct Identity {
 };
 using Identities = std::vector<Identity>;
 inline const Identities kNobody;
+
+inline constexpr std::string_view kReaderScheme = "reader";
+inline bool has_scheme(const Identities& who, std::string_view scheme) {
+  return std::ranges::any_of(who, [scheme](const Identity& identity) { return identity.scheme == scheme; });
+}
+inline bool is_super_user(const Identities& who) {
+  return has_scheme(who, "super");
+}
+inline bool is_reader(const Identities& who) {
+  return has_scheme(who, kReaderScheme) && !is_super_user(who);
+}
 
 using AclView = jute::Vector<client::Acl>;
 
@@ -41,7 +54,7 @@ std::optional<Identities> authenticate(const client::AuthPacket& packet, const I
 bool is_wrong_super_user(const Identities& proved, const Options& options);
 
 // 12.4, in its order: skip_acl, empty list, super, then entry by entry. The reserved ACL (reserved.h)
-// denies everything.
+// denies everything. A reader gets READ and nothing else from any other list.
 bool allows(const AclView& acl, int32_t wanted_perms, const Identities& who, const Options& options);
 
 // 12.5. The list as it is to be stored, or the code to refuse with (INVALIDACL; MARSHALLINGERROR for a null

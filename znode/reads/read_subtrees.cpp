@@ -127,7 +127,9 @@ class SubtreeReader {
 
 bool read_subtrees(Reading& reading) {
   const auto queries = client::decode_subtree_request(reading.request.body);
-  return queries && SubtreeReader(reading).read(*queries);
+  // The client then falls back to single reads, which report NoAuth.
+  const auto is_admitted = [&](const client::SubtreeQuery& query) { return reading.passes_gate(query.path); };
+  return queries && std::ranges::all_of(*queries, is_admitted) && SubtreeReader(reading).read(*queries);
 }
 
 }  // namespace paddock::znode

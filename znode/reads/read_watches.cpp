@@ -1,4 +1,5 @@
 // The requests that are about watches alone.
+#include <algorithm>
 #include <utility>
 
 #include "protocol/jute/codec.h"
@@ -36,17 +37,20 @@ class CatchUp {
   CatchUp(Reading& reading, WatchSink& sink, int64_t seen) : reading_(reading), sink_(sink), seen_(seen) {}
 
   void data(std::string_view path) {
+    if (!reading_.passes_gate(path)) return withhold(EventType::data_changed, path, seen_);
     const NodeIndex node = tree().find(path);
     if (node == kNoNode) return tell(EventType::deleted, path);
     if (tree().persisted(node).mzxid > seen_) return tell_if_readable(EventType::data_changed, path, node);
     add(WatchTable::data, WatchMode::standard, path);
   }
   void exist(std::string_view path) {
+    if (!reading_.passes_gate(path)) return withhold(EventType::created, path, seen_);
     const NodeIndex node = tree().find(path);
     if (node != kNoNode) return tell_if_readable(EventType::created, path, node);
     add(WatchTable::data, WatchMode::standard, path);
   }
   void child(std::string_view path) {
+    if (!reading_.passes_gate(path)) return withhold(EventType::children_changed, path, seen_);
     const NodeIndex node = tree().find(path);
     if (node == kNoNode) return tell(EventType::deleted, path);
     if (tree().persisted(node).pzxid > seen_)
@@ -69,7 +73,13 @@ class CatchUp {
     const State& state = reading_.state;
     if (allows(state.acls().list(tree().acl(node)), client::kPermRead, reading_.who, state.options()))
       return tell(event, path);
-    if (reading_.request.withheld != nullptr) reading_.request.withheld->emplace(event, path);
+    withhold(event, path, kNoZxid);
+  }
+  // Behind a closed gate the whole watch waits, because the number of watches would reveal the node's state.
+  void withhold(EventType event, std::string_view path, int64_t seen) {
+    if (reading_.request.withheld == nullptr) return;
+    const auto entry = reading_.request.withheld->try_emplace({event, std::string(path)}, seen).first;
+    entry->second = std::min(entry->second, seen);
   }
   void add(WatchTable table, WatchMode mode, std::string_view path) {
     reading_.watches.add(table, mode, path, reading_.request.connection);
@@ -102,6 +112,8 @@ ErrorCode check_watches(Reading& reading) {
   if (!request || !is_watcher_type(request->type) || request->path.is_null()) {
     return ErrorCode::marshalling_error;
   }
+  // A dropped event consumes its watch, so the result would reveal a change.
+  if (!reading.passes_gate(request->path.view())) return ErrorCode::no_auth;
   const bool found = reading.watches.contains(static_cast<WatcherType>(request->type), request->path.view(),
                                               reading.request.connection);
   return found ? ErrorCode::ok : ErrorCode::no_watcher;
@@ -111,6 +123,7 @@ ErrorCode remove_watches(Reading& reading) {
   const auto request = jute::decoded<client::PathTypeRequest>(reading.request.body);
   if (!request || !is_watcher_type(request->type)) return ErrorCode::marshalling_error;
   if (request->path.is_null()) return ErrorCode::no_watcher;
+  if (!reading.passes_gate(request->path.view())) return ErrorCode::no_auth;
   const bool found = reading.watches.remove(static_cast<WatcherType>(request->type), request->path.view(),
                                             reading.request.connection);
   return found ? ErrorCode::ok : ErrorCode::no_watcher;
@@ -157,9 +170,9 @@ void release_withheld(const State& state, Watches& watches, const ReadRequest& r
   std::string no_body;
   jute::Writer writer(no_body);
   Reading reading{state, watches, request, *request.identities, writer};
-  // These nodes are known to have changed, but they may have been deleted since.
-  CatchUp catch_up(reading, sink, kNoZxid);
-  for (const auto& [event, path] : std::exchange(*request.withheld, {})) {
+  for (const auto& [watch, seen] : std::exchange(*request.withheld, {})) {
+    const auto& [event, path] = watch;
+    CatchUp catch_up(reading, sink, seen);
     if (event == EventType::data_changed) catch_up.data(path);
     if (event == EventType::created) catch_up.exist(path);
     if (event == EventType::children_changed) catch_up.child(path);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "protocol/client/records.h"
+#include "znode/acls/gate.h"
 #include "znode/read.h"
 
 namespace paddock::znode {
@@ -13,6 +14,7 @@ struct Reading {
   const Identities& who;
   jute::Writer& body;
 
+  bool passes_gate(std::string_view path) const { return znode::passes_gate(state, path, Access::read, who); }
   // The node of a path if the requester has one of `perms` on it. A null path is what ZooKeeper throws at.
   ErrorCode find(const jute::Text& path, int32_t perms, NodeIndex& node) const;
   // Appends the node's data with its length, by reference if it is large.

@@ -18,6 +18,8 @@ class EventTeller {
   void created(std::string_view path, const AclView& acl, const AclView& parent_acl);
   void deleted(std::string_view path, const AclView& acl, const AclView& parent_acl);
   void data_changed(std::string_view path, const AclView& acl);
+  // A gate is checked at delivery, so earlier events must leave before it is deleted or gets another ACL.
+  void before_gate_changes() { watches_.flush(); }
 
  private:
   Watches& watches_;

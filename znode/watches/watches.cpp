@@ -293,6 +293,10 @@ void Watches::catch_up(ConnectionId connection) {
   if (!impl_->backlog.empty()) impl_->catch_up(connection);
 }
 
+void Watches::flush() {
+  while (!impl_->backlog.empty()) impl_->fire_oldest();
+}
+
 void Watches::work() {
   if (!impl_->backlog.empty() && impl_->visited < impl_->slices.events) impl_->serve_crowd();
   while (!impl_->backlog.empty() && impl_->visited < impl_->slices.events) impl_->fire_oldest();

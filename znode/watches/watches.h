@@ -74,6 +74,8 @@ class Watches {
               const jute::Vector<client::Acl>& readable_by, WatchSink& sink);
   // Delivers the connection's events from the backlog. It may deliver those of other connections too.
   void catch_up(ConnectionId connection);
+  // Delivers the whole backlog.
+  void flush();
 
   // Call it at the end of each turn. Before its first call, all events are delivered at once.
   void work();

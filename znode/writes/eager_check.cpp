@@ -4,6 +4,7 @@
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
 #include "protocol/jute/reader.h"
+#include "znode/acls/gate.h"
 
 namespace paddock::znode {
 namespace {
@@ -21,7 +22,12 @@ struct EagerCheck {
     return jute::decode(reader, record);
   }
 
-  ErrorCode permission(std::string_view path, int32_t perms) const {
+  // `target`: the request's path. Behind a closed gate the leader must refuse, or the missing transaction
+  // would reveal that the node exists.
+  ErrorCode permission(std::string_view target, int32_t perms) const {
+    if (!passes_gate(state, target, Access::write, who)) return ErrorCode::ok;
+    const bool needs_parent = perms == client::kPermCreate || perms == client::kPermDelete;
+    const std::string_view path = needs_parent ? parent_path(target) : target;
     const NodeIndex node = state.tree().find(path);
     if (node == kNoNode) return ErrorCode::ok;
     const AclView& list = state.acls().list(state.tree().acl(node));
@@ -40,12 +46,12 @@ struct EagerCheck {
     client::CreateRequest request;
     if (!read(request) || !has_parent(request.path.view())) return ErrorCode::ok;
     const ErrorCode err = list(request.acl);
-    return err != ErrorCode::ok ? err : permission(parent_path(request.path.view()), client::kPermCreate);
+    return err != ErrorCode::ok ? err : permission(request.path.view(), client::kPermCreate);
   }
   ErrorCode remove() const {
     client::DeleteRequest request;
     if (!read(request) || !has_parent(request.path.view())) return ErrorCode::ok;
-    return permission(parent_path(request.path.view()), client::kPermDelete);
+    return permission(request.path.view(), client::kPermDelete);
   }
   ErrorCode set_data() const {
     client::SetDataRequest request;

@@ -87,7 +87,7 @@ bool Overlay::allows(const Place& place, int32_t perms, const Identities& who) c
   NodeIndex node = place.node_;
   if (place.record_ != kNoRecord) {
     const Record& record = records_[place.record_];
-    if (record.acl == AclSource::open) return true;
+    if (record.acl == AclSource::open) return znode::allows(AclView(), perms, who, state_.options());
     if (record.acl == AclSource::own) {
       const std::optional<AclView> acl = jute::decoded<AclView>(record.own_acl);
       return znode::allows(*acl, perms, who, state_.options());

@@ -9,6 +9,7 @@
 #include "protocol/client/multi.h"
 #include "protocol/client/records.h"
 #include "protocol/jute/writer.h"
+#include "znode/acls/gate.h"
 #include "znode/prepare.h"
 #include "znode/writes/overlay.h"
 
@@ -34,6 +35,15 @@ struct Preparation {
     return refuse(OwnLimit::transaction_bytes, static_cast<int64_t>(options().max_txn_bytes));
   }
   const Options& options() const { return state.options(); }
+  // By the gate's ACL after all outstanding transactions, and after the earlier operations of a multi.
+  bool passes_gate(std::string_view path, Access access) const {
+    const auto gate_allows = [this](std::string_view gate, int32_t perms) -> std::optional<bool> {
+      const Overlay::Place place = overlay.find(gate);
+      if (!place.exists()) return std::nullopt;
+      return overlay.allows(place, perms, who);
+    };
+    return znode::passes_gate(path, access, who, options(), gate_allows);
+  }
   // The session's state as far as an operation cares that creates no ephemeral.
   ErrorCode session_error() const {
     const ErrorCode err = request.session_check;
@@ -87,8 +97,8 @@ client::OpCode reserved_txn_type(const ReservedChange& change);
 
 // What the parts above share.
 
-// The first checks of an operation on a given node: the session, then the path.
-ErrorCode target_error(const Preparation& preparation, const jute::Text& path);
+// The first checks of an operation on a given node: the session, the path, and its gate.
+ErrorCode target_error(const Preparation& preparation, const jute::Text& path, Access access);
 
 // As fix_up_acl(), into Preparation::scratch_acl, and within the limits.
 ErrorCode prepare_acl(Preparation& preparation, const AclView& asked);

@@ -23,9 +23,10 @@ std::string_view parent_key(std::string_view path) {
 
 }  // namespace
 
-ErrorCode target_error(const Preparation& preparation, const jute::Text& path) {
+ErrorCode target_error(const Preparation& preparation, const jute::Text& path, Access access) {
   if (const ErrorCode err = preparation.session_error(); err != ErrorCode::ok) return err;
-  return !path.is_null() && is_valid_path(path.view()) ? ErrorCode::ok : ErrorCode::bad_arguments;
+  if (path.is_null() || !is_valid_path(path.view())) return ErrorCode::bad_arguments;
+  return preparation.passes_gate(path.view(), access) ? ErrorCode::ok : ErrorCode::no_auth;
 }
 
 void note_delete(Preparation& preparation, Overlay::Place& parent, Overlay::Place& node) {
@@ -51,6 +52,7 @@ ErrorCode prepare_delete(Preparation& preparation, const client::DeleteRequest& 
   if (request.path.is_null()) return ErrorCode::marshalling_error;
   const std::string_view path = request.path.view();
   if (!is_deletable_path(path)) return ErrorCode::bad_arguments;
+  if (!preparation.passes_gate(path, Access::write)) return ErrorCode::no_auth;
   const Overlay& overlay = preparation.overlay;
   Overlay::Place parent = overlay.find(parent_key(path));
   if (!parent.exists()) return ErrorCode::no_node;
@@ -82,7 +84,8 @@ ErrorCode prepare_delete_container(Preparation& preparation, jute::Text path, ju
 
 ErrorCode prepare_set_data(Preparation& preparation, const client::SetDataRequest& request,
                            jute::Writer& txn) {
-  if (const ErrorCode err = target_error(preparation, request.path); err != ErrorCode::ok) return err;
+  if (const ErrorCode err = target_error(preparation, request.path, Access::write); err != ErrorCode::ok)
+    return err;
   Overlay& overlay = preparation.overlay;
   Overlay::Place node = overlay.find(request.path.view());
   if (!node.exists()) return ErrorCode::no_node;
@@ -113,7 +116,8 @@ ErrorCode prepare_config(Preparation& preparation, std::string_view config, jute
 }
 
 ErrorCode prepare_set_acl(Preparation& preparation, const client::SetAclRequest& request, jute::Writer& txn) {
-  if (const ErrorCode err = target_error(preparation, request.path); err != ErrorCode::ok) return err;
+  if (const ErrorCode err = target_error(preparation, request.path, Access::write); err != ErrorCode::ok)
+    return err;
   AclView& acl = preparation.scratch_acl;
   if (const ErrorCode err = prepare_acl(preparation, request.acl); err != ErrorCode::ok) return err;
   Overlay& overlay = preparation.overlay;
@@ -130,7 +134,8 @@ ErrorCode prepare_set_acl(Preparation& preparation, const client::SetAclRequest&
 
 ErrorCode prepare_check(Preparation& preparation, const client::CheckVersionRequest& request,
                         jute::Writer& txn) {
-  if (const ErrorCode err = target_error(preparation, request.path); err != ErrorCode::ok) return err;
+  if (const ErrorCode err = target_error(preparation, request.path, Access::read); err != ErrorCode::ok)
+    return err;
   const Overlay& overlay = preparation.overlay;
   const Overlay::Place node = overlay.find(request.path.view());
   if (!node.exists()) return ErrorCode::no_node;

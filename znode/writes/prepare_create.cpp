@@ -118,6 +118,7 @@ ErrorCode prepare_create(Preparation& preparation, const CreateOrder& order, jut
   if (slash == std::string_view::npos || path.find('\0') != std::string_view::npos) {
     return ErrorCode::bad_arguments;
   }
+  if (!preparation.passes_gate(path, Access::write)) return ErrorCode::no_auth;
   AclView& acl = preparation.scratch_acl;
   if (const ErrorCode err = prepare_acl(preparation, order.acl); err != ErrorCode::ok) return err;
 

@@ -75,7 +75,9 @@ class KeeperEntries {
   ErrorCode with(const keeper::Operation& operation, ErrorCode (KeeperEntries::*prepare)(const Record&)) {
     const auto record = jute::decoded<Record>(operation.record);
     if (!record) return ErrorCode::marshalling_error;
-    if (const ErrorCode err = target_error(preparation_, record->path); err != ErrorCode::ok) return err;
+    const bool is_check = operation.type == keeper::kCheckNotExists || operation.type == keeper::kCheckStat;
+    const ErrorCode err = target_error(preparation_, record->path, is_check ? Access::read : Access::write);
+    if (err != ErrorCode::ok) return err;
     return (this->*prepare)(*record);
   }
 

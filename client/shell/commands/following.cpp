@@ -117,6 +117,8 @@ ExitCode follow_changes(Shell& shell, const Arguments& arguments, int64_t limit,
       const Outcome<ChangeSet> set = following.next();
       if (set.err == ErrorCode::operation_timeout) continue;
       if (!set && interrupt::requested()) break;
+      if (set.err == ErrorCode::no_auth)
+        return shell.refuse(set.err, path, shell.isolation_advice().for_history(shell, path));
       if (!set) return shell.refuse(set.err, path);
       tell(shell, set.value, command);
       seen += static_cast<int64_t>(set.value.nodes.size());

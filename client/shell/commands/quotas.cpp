@@ -75,17 +75,21 @@ int64_t& limit_of(QuotaText& quota, char flag) {
 }
 constexpr std::string_view kFlags = "nbNB";
 
+ExitCode refuse_quota_change(Shell& shell, ErrorCode err, const std::string& path) {
+  return shell.refuse(err, path, err == ErrorCode::no_auth ? shell.isolation_advice().for_quota(shell) : "");
+}
+
 ExitCode store(Shell& shell, const std::string& path, const QuotaText& quota, bool existed) {
   if (existed) {
     const auto set = shell.zk().call<Stat>([=](Client& client, Callback<Stat> done) {
       client.set(limits_path(path), quota.str(), -1, std::move(done));
     });
-    return set ? ExitCode::ok : shell.refuse(set.err, path);
+    return set ? ExitCode::ok : refuse_quota_change(shell, set.err, path);
   }
   ErrorCode err = create_parents(shell, path);
   if (err == ErrorCode::ok) err = create(shell, limits_path(path), quota.str());
   if (err == ErrorCode::ok) err = create(shell, stats_path(path), "count=0,bytes=0");
-  return err == ErrorCode::ok ? ExitCode::ok : shell.refuse(err, path);
+  return err == ErrorCode::ok ? ExitCode::ok : refuse_quota_change(shell, err, path);
 }
 
 // In zkCli's words.
@@ -176,7 +180,7 @@ ExitCode list_quota(Shell& shell, const Arguments& arguments) {
 ExitCode drop(Shell& shell, const std::string& path) {
   for (const std::string& node : {limits_path(path), stats_path(path)}) {
     const ErrorCode err = remove(shell, node);
-    if (err != ErrorCode::ok && err != ErrorCode::no_node) return shell.refuse(err, path);
+    if (err != ErrorCode::ok && err != ErrorCode::no_node) return refuse_quota_change(shell, err, path);
   }
   std::string node = kQuotaRoot + path;
   while (node != kQuotaRoot && remove(shell, node) == ErrorCode::ok) node = std::string(parent_path(node));

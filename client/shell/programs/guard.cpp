@@ -12,6 +12,7 @@
 #include "client/recipes/semaphore.h"
 #include "client/recipes/session_heartbeat.h"
 #include "client/shell/connection_diagnosis.h"
+#include "client/shell/isolation_advice.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/programs/event_loop.h"
 #include "client/shell/programs/signal_reader.h"
@@ -121,7 +122,16 @@ class Guard {
       const Outcome<Stat> found = co_await zk_->under(limits).async_exists(top, false, use_awaitable);
       if (found.err == ErrorCode::no_node) text = missing_directory_text(top);
     }
+    if (hold.err == ErrorCode::no_auth && co_await is_reader())
+      text = std::string("NoAuth: ") + kReaderAdvice;
     co_return fail(kGuardFailed, text, hold.err);
+  }
+
+  Async<bool> is_reader() {
+    if (!options_.connection.transport) co_return false;
+    const Limits limits(Deadline::in_ms(options_.connection.connect_timeout_ms), stop_.get_token());
+    const Outcome<std::vector<Identity>> own = co_await zk_->under(limits).async_who_am_i(use_awaitable);
+    co_return are_of_reader(own.value);
   }
 
   Async<Outcome<Hold>> acquire() {

@@ -212,6 +212,8 @@ ExitCode ask_past(Shell& shell, PastQuery query, PastView& view) {
         "A file of this server's history is corrupted. The server is repairing it: try again, or "
         "ask another server (-s HOST:PORT)");
   }
+  if (found.err == ErrorCode::no_auth)
+    return shell.refuse(found.err, path, shell.isolation_advice().for_history(shell, path));
   if (!found) return shell.refuse(found.err, path);
   view = std::move(found.value);
   return refuse_reach(shell, view);

@@ -10,6 +10,7 @@
 #include "server/admin/service/http_endpoints.h"
 #include "server/system/clock.h"
 #include "server/system/version.h"
+#include "server/zookeeper/operators/operator_questions.h"
 
 namespace paddock {
 namespace {
@@ -28,6 +29,8 @@ struct AdminService::Impl {
   void execute(const replica::AdminRequest& request) {
     const auto reply = [this, ticket = request.ticket](const admin::Report& report) { send(ticket, report); };
     if (request.ticket.query != 0) return reply(admin::report_for_peer(server, request.parameters));
+    if (zookeeper::find_server_command(request.command) == nullptr)
+      return reply(admin::refusal_of("this server does not know the command " + request.command));
     const admin::Caller caller = caller_of(request.who);
     if (etcd_imports && request.command == etcd_snapshot::kImportCommand)
       return etcd_imports->take(request, caller);

@@ -56,7 +56,7 @@ admin::Caller caller_of(const znode::Identities& who) {
   admin::Caller caller{who.empty() ? "" : who.front().id};
   for (const znode::Identity& identity : who) {
     caller.identities.emplace_back(identity.scheme, identity.id);
-    if (identity.scheme != "ip")
+    if (identity.scheme != "ip" && identity.scheme != znode::kReaderScheme)
       caller.user = fmt::format("{}:{}", identity.scheme, znode::display_user(identity));
   }
   caller.is_local = zookeeper::is_on_this_machine(who);

@@ -6,6 +6,7 @@
 
 #include "server/admin/details.h"
 #include "server/admin/service/etcd_key_access.h"
+#include "server/config/settings/isolation_settings.h"
 #include "server/etcd/auth/authentication.h"
 #include "server/logging/logger.h"
 #include "server/net/address_watch.h"
@@ -26,6 +27,13 @@ bool are_services_hidden(const discovery::DiscoveryOptions& options, const znode
   const znode::NodeIndex base = state.tree().find(options.base_path);
   return base != znode::kNoNode && !znode::allows(state.acls().list(state.tree().content(base).acl),
                                                   client::kPermRead, znode::kNobody, state.options());
+}
+
+bool is_root_open(const znode::State& state) {
+  znode::Options options = state.options();
+  options.skip_acl = false;  // that is a finding of its own
+  return znode::allows(state.acls().list(state.tree().acl(znode::kRoot)),
+                       client::kPermAll & ~client::kPermRead, znode::kNobody, options);
 }
 
 }  // namespace
@@ -104,6 +112,8 @@ reports::PortsReport PortStatus::report() const {
   }
   if (are_services_hidden(parts_.settings.discovery, parts_.replica.state()))
     report.hidden_services = parts_.settings.discovery.base_path;
+  report.isolation = isolation_report(parts_.settings);
+  report.isolation.has_open_root = is_root_open(parts_.replica.state());
   return report;
 }
 
@@ -125,6 +135,8 @@ void PortStatus::add_metrics(std::vector<admin::Metric>& to) const {
     to.push_back({"paddock_certificate_days", static_cast<double>(end.seconds) / kDay, Kind::gauge,
                   label("store", end.setting) + "," + label("subject", end.subject)});
   }
+  to.push_back({"paddock_isolation", int64_t{parts_.settings.znode.isolation}});
+  to.push_back({"paddock_readers", std::ssize(parts_.settings.zookeeper.access.reader_subjects)});
   if (!has_tls_port(ports)) return;
   const net::RevocationStatus revocations = net::revocation_status();
   to.push_back({"paddock_revoked_subjects", static_cast<int64_t>(revocations.subjects)});

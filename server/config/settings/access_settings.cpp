@@ -110,6 +110,8 @@ Result<zookeeper::AccessOptions> access_options(const config::Config& config, bo
   for (const auto& [key, property] : config.properties) {
     if (key.starts_with("X509AuthenticationProvider.superUser.") && !property.value.empty())
       options.super_subjects.insert(property.value);
+    if (key.starts_with("paddock.reader.") && !property.value.empty())
+      options.reader_subjects.insert(property.value);
   }
   options.trusts_root_acl = config.flag("paddock.admin.trustRootAcl", false);
   options.eager_acl_check = config.flag("enableEagerACLCheck", false) && !config.is_standalone();

@@ -13,6 +13,7 @@
 #include "server/config/nearest_key.h"
 #include "server/config/settings/port_list.h"
 #include "server/config/settings/tls_settings.h"
+#include "znode/acls/principal_name.h"
 
 namespace paddock {
 namespace {
@@ -47,6 +48,7 @@ class SecurityChecks {
     check_etcd_tls();
     check_peer_logins();
     check_client_logins();
+    check_isolation();
     check_providers();
     check_java_settings();
   }
@@ -292,6 +294,22 @@ class SecurityChecks {
       report({kSuperDigest},
              fmt::format("because it is not USER:HASH with a {} hash", tree.digest_algorithm));
     if (!settings_.replica.audit) report({"paddock.audit.file"}, "because audit.enable is not set");
+  }
+
+  void check_isolation() {
+    if (settings_.znode.skip_acl) report({"paddock.isolation"}, "because skipACL is set");
+    const Keys readers = keys_with("paddock.reader.");
+    const auto& tls = settings_.clients.tls;
+    if (!tls || tls->peer_certificate == net::TlsOptions::PeerCertificate::ignored)
+      report(readers, "because no ZooKeeper client is asked for a certificate");
+    for (const std::string& key : readers) {
+      const std::string& subject = config_.properties.at(key).value;
+      if (!znode::is_distinguished_name(subject))
+        report({key}, "because it is not a certificate's subject, such as CN=bob");
+      if (subject == settings_.znode.x509_super_user ||
+          settings_.zookeeper.access.super_subjects.contains(subject))
+        report({key}, fmt::format("because {} is a super user", subject));
+    }
   }
 
   void check_providers() {

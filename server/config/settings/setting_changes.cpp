@@ -70,7 +70,7 @@ std::map<std::string, std::string> values_of(const config::Config& config) {
 
 bool is_adjustable(std::string_view key) {
   return std::ranges::binary_search(kAdjustable, key) ||
-         key.starts_with("X509AuthenticationProvider.superUser.");
+         key.starts_with("X509AuthenticationProvider.superUser.") || key.starts_with("paddock.reader.");
 }
 
 void adopt_adjustable(config::Config& running, const config::Config& wanted) {

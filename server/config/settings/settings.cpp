@@ -9,6 +9,7 @@
 #include "server/config/processor_quota.h"
 #include "server/config/settings/access_settings.h"
 #include "server/config/settings/discovery_settings.h"
+#include "server/config/settings/isolation_settings.h"
 #include "server/config/settings/limit_settings.h"
 #include "server/config/settings/memory_settings.h"
 #include "server/config/settings/numbers.h"
@@ -39,6 +40,7 @@ znode::Options znode_options(const config::Config& config, Numbers& numbers) {
   options.emulate_353_ttl = config.flag("emulate353TTLNodes", false);
   options.enforce_quota = config.flag("enforceQuota", false);
   options.skip_acl = config.property("skipACL") == "yes";
+  options.isolation = config.flag("paddock.isolation", false);
   options.digest_auth = config.flag("DigestAuthenticationProvider.enabled", true);
   options.super_digest = config.property("DigestAuthenticationProvider.superDigest").value_or("");
   options.digest_algorithm =
@@ -376,6 +378,7 @@ Result<Settings> settings_of(const config::Config& config) {
         settings.clients.port < 0 && tls->peer_certificate == net::TlsOptions::PeerCertificate::demanded;
     settings.clients.tls = std::move(*tls);
   }
+  settings.etcd.service.certificate_rules = etcd_certificate_rules(config, settings);
   if (settings.quorum) {
     auto peers = peer_settings_of(config, settings.ignored);
     if (!peers) return peers.fault();

@@ -69,11 +69,17 @@ class AuthService final : public Authentication {
                                    std::move(body), std::move(done));
                     }),
         tokens_(host.options().token_ttl_ms),
-        failures_(host.options().max_auth_failures) {}
+        failures_(host.options().max_auth_failures),
+        certificate_rules_(host.options().certificate_rules) {}
 
   const LoginCounters& logins() const override { return logins_; }
 
   void set_max_auth_failures(int64_t count) override { failures_.set_most(count); }
+
+  void set_subjects(CertificateRules::Subjects super_users, CertificateRules::Subjects readers) override {
+    certificate_rules_.super_users = std::move(super_users);
+    certificate_rules_.readers = std::move(readers);
+  }
 
   bool has_users_or_roles() const override {
     return !planned().users().empty() || !planned().roles().empty();
@@ -95,6 +101,21 @@ class AuthService final : public Authentication {
 
   void cancelled(CallId call) override {
     std::erase_if(waiting_, [&](const Hashing& hashing) { return hashing.call == call; });
+  }
+
+  std::string_view refusal(const Caller& caller) const override {
+    const CertificateRules& rules = certificate_rules_;
+    if (rules.admitted == CertificateRules::Admitted::everybody || !caller.has_tls_listener) return {};
+    const bool is_super_user = !caller.subject.empty() && (caller.subject == rules.first_super_user ||
+                                                           rules.super_users.contains(caller.subject));
+    if (is_super_user || applied_.settings().enabled) return {};
+    if (rules.readers.contains(caller.subject)) {
+      return "etcdserver: permission denied: a reader's certificate cannot use the etcd port until an "
+             "administrator enables etcd's users (etcdctl auth enable)";
+    }
+    if (rules.admitted != CertificateRules::Admitted::super_users) return {};
+    return "etcdserver: permission denied: with paddock.isolation, this port serves only a super user's "
+           "certificate until that user enables etcd's users (etcdctl auth enable)";
   }
 
   void identify(std::string_view token, const Caller& caller, Identity& identity) override {
@@ -447,6 +468,7 @@ class AuthService final : public Authentication {
   RootSetup root_setup_;
   Tokens tokens_;
   insight::AuthFailures failures_;
+  CertificateRules certificate_rules_;
   LoginCounters logins_;
   std::deque<Hashing> waiting_;
   size_t running_ = 0;

@@ -33,6 +33,8 @@ class Authentication : public Extension {
   virtual const LoginCounters& logins() const = 0;
   // Replaces ServiceOptions::max_auth_failures.
   virtual void set_max_auth_failures(int64_t count) = 0;
+  // Replaces those of ServiceOptions::certificate_rules.
+  virtual void set_subjects(CertificateRules::Subjects super_users, CertificateRules::Subjects readers) = 0;
   // On the leader this includes the planned ones. Requires: the store is ready.
   virtual bool has_users_or_roles() const = 0;
   // Requires: the store is ready.

@@ -101,6 +101,7 @@ void Server::accept(boost::asio::ip::tcp::socket socket, const ListenerOptions& 
   etcd::Caller caller{net::address_text(remote.address()), remote.port()};
   caller.has_grpc = !listener.is_status_only;
   caller.has_gateway = caller.has_grpc && options_.has_gateway;
+  caller.has_tls_listener = listener.transport != ListenerOptions::Transport::plain;
   const size_t spare = listener.is_status_only ? kSpareStatusConnections : 0;
   if (options_.max_connections != 0 && connections_ >= options_.max_connections + spare) {
     return remark(
@@ -129,6 +130,7 @@ void Server::accept(boost::asio::ip::tcp::socket socket, const ListenerOptions& 
                     if (!target) return;
                     if (accepted) {
                       caller.tls = accepted->stream.tls() != nullptr;
+                      caller.subject = std::move(accepted->subject);
                       if (is_user) caller.common_name = std::move(accepted->common_name);
                       return target->adopt(id, std::move(accepted->stream), std::move(caller));
                     }

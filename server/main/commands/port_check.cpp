@@ -9,6 +9,8 @@
 
 #include "protocol/base/host_port.h"
 #include "protocol/reports/health.h"
+#include "protocol/reports/isolation_findings.h"
+#include "server/config/settings/isolation_settings.h"
 #include "server/config/settings/port_list.h"
 #include "server/main/ensemble/loopback_check.h"
 #include "server/main/revocation_file.h"
@@ -76,6 +78,30 @@ std::string moved_peers_line(const Settings& settings) {
              : "moved peers: found through DNS only (paddock.followMovedPeers=false)\n";
 }
 
+std::string isolation_advice(const Settings& settings) {
+  std::string advice;
+  if (settings.etcd.service.certificate_rules.admitted == etcd::CertificateRules::Admitted::super_users) {
+    advice +=
+        "advice: with paddock.isolation, the etcd port serves only super users while etcd's users are "
+        "disabled. Enable them, or give the port other CAs with paddock.etcd.ssl.trustStore.location\n";
+  }
+  reports::ServerReport report;
+  report.ports.isolation = isolation_report(settings);
+  std::vector<reports::Finding> findings;
+  reports::check_isolation_weaknesses(report, {report, 0, findings});
+  for (const reports::Finding& finding : findings)
+    advice += fmt::format("advice: {} {}\n", finding.text, finding.remedy);
+  return advice;
+}
+
+// The installer of `paddock init` reads this line.
+std::string isolation_line(const Settings& settings) {
+  const reports::IsolationReport report = isolation_report(settings);
+  if (!report.is_in_use()) return "";
+  return fmt::format("isolation: {}; {} reader{}, checksum {}\n", report.is_on ? "on" : "off", report.readers,
+                     report.readers == 1 ? "" : "s", report.readers_checksum);
+}
+
 std::string certificate_line(const reports::CertificateReport& certificate) {
   const int64_t seconds = certificate.seconds_left;
   return fmt::format("{}certificate in {}: {} {}\n",
@@ -126,7 +152,8 @@ Result<std::string> check_ports(const Settings& settings) {
   }
   const auto revocations = check_revocation_file(settings);
   if (!revocations) return revocations.fault();
-  return advice + lines + moved_peers_line(settings) + *revocations;
+  return advice + isolation_advice(settings) + lines + moved_peers_line(settings) + *revocations +
+         isolation_line(settings);
 }
 
 }  // namespace paddock

@@ -36,7 +36,8 @@ struct AccessOptions {
   std::optional<SaslOptions> sasl;            // nothing: no login is configured
   std::optional<EnsembleOptions> ensemble;    // nothing: the scheme is unknown
   std::vector<std::string> required_schemes;  // a client must authenticate with one of them, if there are any
-  std::set<std::string, std::less<>> super_subjects;  // X509AuthenticationProvider.superUser.x
+  std::set<std::string, std::less<>> super_subjects;   // X509AuthenticationProvider.superUser.x
+  std::set<std::string, std::less<>> reader_subjects;  // paddock.reader.x
   bool trusts_root_acl = false;  // paddock.admin.trustRootAcl: all permissions on "/" suffice for everything
   bool eager_acl_check = false;  // zookeeper.enableEagerACLCheck; in an ensemble
 };

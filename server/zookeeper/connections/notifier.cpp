@@ -2,6 +2,7 @@
 
 #include "protocol/jute/codec.h"
 #include "znode/acls/acl.h"
+#include "znode/acls/gate.h"
 
 namespace paddock::zookeeper {
 
@@ -26,6 +27,9 @@ void Notifier::deliver(ConnectionId to, client::EventType event, std::string_vie
                        const jute::Vector<client::Acl>* readable_by) {
   ClientConnection* connection = clients_.find_open(to);
   if (connection == nullptr) return;
+  if (state_.options().isolation &&
+      !znode::passes_gate(state_, path, znode::Access::read, *connection->identities))
+    return;
   if (readable_by &&
       !znode::allows(*readable_by, client::kPermRead, *connection->identities, state_.options())) {
     return;

@@ -1,19 +1,29 @@
 #include "server/zookeeper/operators/operator_questions.h"
 
+#include <algorithm>
+
 #include "protocol/client/server_question.h"
 #include "protocol/jute/codec.h"
 #include "server/zookeeper/operators/operator_rights.h"
 
 namespace paddock::zookeeper {
 
+const ServerCommand* find_server_command(std::string_view name) {
+  const auto* const found = std::ranges::find(kServerCommands, name, &ServerCommand::name);
+  return found == kServerCommands.end() ? nullptr : found;
+}
+
 void OperatorQuestions::ask(ClientConnection& connection, const Asked& asked, std::string_view body,
                             const znode::Identities& who, Instant now) {
   const auto question = jute::decoded<client::ServerQuestion>(body);
   if (!question) return replies_.header(connection, asked, now, ErrorCode::marshalling_error);
   const bool has_rights = has_all_rights(state_, who);
-  // `srvr` tells everybody the same as `status`.
-  if (!has_rights && question->command.view() != "status")
-    return replies_.header(connection, asked, now, ErrorCode::no_auth);
+  using Audience = ServerCommand::Audience;
+  const ServerCommand* const command = find_server_command(question->command.view());
+  const Audience audience = command != nullptr ? command->audience : Audience::operators;
+  const bool is_admitted =
+      audience == Audience::everybody || (audience == Audience::readers && znode::is_reader(who));
+  if (!has_rights && !is_admitted) return replies_.header(connection, asked, now, ErrorCode::no_auth);
   if (has_rights) connection.is_operator = true;
   clients_.defer(connection, asked);
   questions_.push_back({{connection.id.value}, question->command.str(), question->parameters.str(), who});

@@ -4,6 +4,8 @@
 // Owner: Service. Threads: the loop thread.
 #pragma once
 
+#include <array>
+#include <cstdint>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -11,6 +13,30 @@
 #include "server/zookeeper/connections/reply_writer.h"
 
 namespace paddock::zookeeper {
+
+struct ServerCommand {
+  // Who may use it. Each includes the later ones. An operator has all permissions on "/".
+  enum class Audience : uint8_t { everybody, readers, operators };
+  std::string_view name;
+  Audience audience = Audience::operators;
+};
+
+// The admin service executes only these.
+inline constexpr auto kServerCommands = std::to_array<ServerCommand>({
+    {"status", ServerCommand::Audience::everybody},  // `srvr` tells everybody the same
+    {"events", ServerCommand::Audience::readers},
+    {"limits", ServerCommand::Audience::readers},
+    {"scrub_status", ServerCommand::Audience::readers},
+    {"slow_requests", ServerCommand::Audience::readers},
+    {"top", ServerCommand::Audience::readers},
+    {"add_limit"},
+    {"etcd_import"},
+    {"etcd_undo"},
+    {"remove_limit"},
+    {"scrub"},
+});
+// Null if it is unknown.
+const ServerCommand* find_server_command(std::string_view name);
 
 class OperatorQuestions {
  public:

@@ -11,6 +11,7 @@
 #include "server/history/stamp_lookup.h"
 #include "server/replica/api/session_ids.h"
 #include "server/zookeeper/operators/operator_rights.h"
+#include "znode/acls/gate.h"
 
 namespace paddock::zookeeper {
 namespace {
@@ -48,7 +49,7 @@ void PastReads::ask(ClientConnection& connection, const Asked& asked, std::strin
                     const znode::Identities& who, Instant now) {
   const auto request = jute::decoded<client::PastRequest>(body);
   history::Query query;
-  const ErrorCode err = request ? parse(*request, query) : ErrorCode::marshalling_error;
+  const ErrorCode err = request ? parse(*request, who, query) : ErrorCode::marshalling_error;
   if (err != ErrorCode::ok) return replies_.header(connection, asked, now, err);
   if (recorder_ == nullptr)
     return replies_.header(connection, asked, now, err, history::answer_without_history());
@@ -75,7 +76,16 @@ bool PastReads::may_see_authors(ConnectionId connection, const znode::Identities
   return entry->second;
 }
 
-ErrorCode PastReads::parse(const client::PastRequest& request, history::Query& query) const {
+bool PastReads::is_admitted(PastTask task, std::string_view path, const znode::Identities& who) const {
+  // From the root, these two would cross every gate.
+  if (path == "/" && (task == PastTask::onward || task == PastTask::subtree))
+    return znode::sees_past_gates(who, state_.options());
+  const auto access = task == PastTask::purge ? znode::Access::purge_history : znode::Access::read_history;
+  return znode::passes_gate(state_, path, access, who);
+}
+
+ErrorCode PastReads::parse(const client::PastRequest& request, const znode::Identities& who,
+                           history::Query& query) const {
   if (!is_well_formed(request)) return ErrorCode::bad_arguments;
   query.task = static_cast<PastTask>(request.task);
   query.at.value = request.at_zxid;
@@ -89,6 +99,7 @@ ErrorCode PastReads::parse(const client::PastRequest& request, history::Query& q
   for (const jute::Text& text : request.paths) {
     const std::string_view path = text.view();
     if (!is_path_of_node(path) || !seen.insert(path).second) return ErrorCode::bad_arguments;
+    if (!is_admitted(query.task, path, who)) return ErrorCode::no_auth;
     if (bytes > kMostPresentBytes) {
       // The client asks again for nodes that the answer lacks. Changes must cover all paths at once.
       if (query.task == PastTask::changes) return ErrorCode::bad_arguments;

@@ -37,7 +37,9 @@ class PastReads {
   std::vector<history::Query> take() { return std::exchange(queries_, {}); }
 
  private:
-  ErrorCode parse(const client::PastRequest& request, history::Query& query) const;
+  bool is_admitted(client::PastTask task, std::string_view path, const znode::Identities& who) const;
+  ErrorCode parse(const client::PastRequest& request, const znode::Identities& who,
+                  history::Query& query) const;
   void submit(history::Query query);
   bool may_see_authors(ConnectionId connection, const znode::Identities& who, Instant now);
 

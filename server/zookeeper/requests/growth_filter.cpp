@@ -1,7 +1,6 @@
 #include "server/zookeeper/requests/growth_filter.h"
 
 #include <algorithm>
-#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -11,6 +10,7 @@
 #include "protocol/jute/codec.h"
 #include "server/store/space_budget.h"
 #include "server/zookeeper/connections/request_summary.h"
+#include "znode/acls/gate.h"
 
 namespace paddock::zookeeper {
 namespace {
@@ -29,7 +29,10 @@ class WriteSizes {
   WriteSizes(const znode::State& state, const WriteBudget& budget, const GrowthFilter::Write& write)
       : state_(state),
         identities_(write.identities),
-        change_(state, std::bind_front(&WriteBudget::is_pledged, &budget)) {
+        // Whether a write is admitted must not reveal a node behind a closed gate.
+        change_(state, [&state, &budget, &who = write.identities](std::string_view path) {
+          return budget.is_pledged(path) || !znode::passes_gate(state, path, znode::Access::write, who);
+        }) {
     if (write.type != client::OpCode::multi && write.type != client::keeper::kExtendedMulti) {
       add(write.type, write.body);
       return;

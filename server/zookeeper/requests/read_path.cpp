@@ -9,6 +9,7 @@
 #include "protocol/jute/codec.h"
 #include "server/zookeeper/connections/request_summary.h"
 #include "server/zookeeper/connections/response_size.h"
+#include "znode/acls/gate.h"
 
 namespace paddock::zookeeper {
 namespace {
@@ -121,12 +122,19 @@ void ReadPath::release_withheld(ClientConnection& connection) {
 }
 
 void ReadPath::applied(const znode::ApplyResult& result) {
-  const auto note = [this](const znode::OpResult& op) {
-    if (op.err == ErrorCode::ok && (op.type == OpCode::remove || op.type == OpCode::delete_container))
-      child_lists_.note_deletion(parts_.state.tree(), op.path.view());
+  bool has_gate_changed = false;
+  const auto note = [&](const znode::OpResult& op) {
+    const bool is_deletion = op.type == OpCode::remove || op.type == OpCode::delete_container;
+    if (op.err != ErrorCode::ok || (!is_deletion && op.type != OpCode::set_acl)) return;
+    if (is_deletion) child_lists_.note_deletion(parts_.state.tree(), op.path.view());
+    has_gate_changed |= znode::is_gate(op.path.view(), parts_.state.options());
   };
   note(result.op);
   for (const znode::OpResult& part : result.parts) note(part);
+  if (!has_gate_changed) return;
+  parts_.clients.for_each([this](ClientConnection& connection) {
+    if (connection.stage == ClientConnection::Stage::established) release_withheld(connection);
+  });
 }
 
 void ReadPath::note_answer(ClientConnection& connection, const Asked& asked, std::string_view body,

@@ -54,7 +54,8 @@ class ReadPath {
   // The memory that the response to this request would take now (connections/response_size.h).
   size_t response_bytes(const ClientConnection& connection, client::OpCode type, std::string_view body,
                         size_t guess_bytes = 0) const;
-  // Tells the cache of child lists which nodes a transaction has deleted.
+  // Tells the cache of child lists which nodes a transaction has deleted. If it has changed a gate, the
+  // watches that wait behind gates are tried again.
   void applied(const znode::ApplyResult& result);
   // The tree is about to be replaced.
   void clear_cache() { child_lists_.clear(); }

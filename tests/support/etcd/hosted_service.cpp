@@ -72,14 +72,13 @@ void HostedService::destroy_service() {
 }
 
 Exchange& HostedService::open(Method method, std::string request, bool require_leader) {
-  static const auto caller = std::make_shared<const Caller>(Caller{"10.0.0.7"});
   Exchange& exchange = exchanges_.emplace_back();
   exchange.call = {kConnection, static_cast<uint32_t>(exchanges_.size())};
   post({.call = exchange.call,
         .message = std::move(request),
         .method = method,
         .require_leader = require_leader,
-        .caller = caller});
+        .caller = caller_});
   return exchange;
 }
 

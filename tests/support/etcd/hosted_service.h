@@ -27,6 +27,8 @@ class HostedService : public replica::FrontEnd {
   const Store& store() const { return service_->store(); }
   const replica::FrontEndHost& host() const { return *host_; }
 
+  // Of the calls from now on.
+  void set_caller(const Caller& caller) { caller_ = std::make_shared<const Caller>(caller); }
   // The exchange lives as long as this object. Responses reach it in deliver().
   Exchange& open(Method method, std::string request = {}, bool require_leader = false);
   void send(const Exchange& exchange, std::string message);
@@ -77,6 +79,7 @@ class HostedService : public replica::FrontEnd {
   const replica::FrontEndHost* host_ = nullptr;
   std::deque<Exchange> exchanges_;  // a call's stream number is its index + 1
   std::vector<Exchange*> unread_;
+  std::shared_ptr<const Caller> caller_ = std::make_shared<const Caller>(Caller{"10.0.0.7"});
 };
 
 // The keys that a server with this tree would serve.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <iterator>
 #include <utility>
 
 namespace paddock::replica::testing {
@@ -46,6 +47,9 @@ void Member::step() {
     ensemble_.take(*this, ready.peers);
     hear(ready.clients);
     remarks_.insert(remarks_.end(), ready.remarks.begin(), ready.remarks.end());
+    std::ranges::move(ready.history, std::back_inserter(errands_.batches));
+    std::ranges::move(ready.questions, std::back_inserter(errands_.queries));
+    std::ranges::move(ready.admin_requests, std::back_inserter(errands_.admin_requests));
     if (ready.restored) restored_ = std::move(ready.restored);
     wrote = !ready.peers.disk.empty();
     if (wrote) replica_->persisted(seq_of(ready.peers.disk.back()), now());
@@ -93,7 +97,8 @@ TestOptions options_with(size_t history_count, bool read_only_mode) {
 Ensemble::Ensemble(int voters, int observers, size_t history_count, bool read_only_mode)
     : Ensemble(options_with(history_count, read_only_mode), voters, observers) {}
 
-Ensemble::Ensemble(const TestOptions& options, int voters, int observers) : options_(options) {
+Ensemble::Ensemble(const TestOptions& options, int voters, int observers, const znode::Options& tree)
+    : options_(options) {
   options_.tick_ms = 1000;
   options_.standalone = false;
   options_.engine.tick_ms = 1000;
@@ -104,6 +109,7 @@ Ensemble::Ensemble(const TestOptions& options, int voters, int observers) : opti
   options_.engine.membership = membership_of(voters, observers);
   for (const auto& [id, member] : options_.engine.membership.members) {
     members_[id] = std::make_unique<Member>(*this, id);
+    members_[id]->disk_.tree_options = tree;
   }
   for (const auto& [id, member] : members_) start(*member);
   serve();

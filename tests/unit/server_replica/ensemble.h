@@ -49,6 +49,13 @@ class Member : public ClientHost {
   std::optional<Restored> restored() { return std::exchange(restored_, std::nullopt); }
   // All remarks since the last call.
   std::vector<zookeeper::Remark> remarks() { return std::exchange(remarks_, {}); }
+  // What the real host would give to the change history and the admin service, since the last call.
+  struct Errands {
+    std::vector<history::Batch> batches;
+    std::vector<history::Query> queries;
+    std::vector<AdminRequest> admin_requests;
+  };
+  Errands errands() { return std::exchange(errands_, {}); }
   // The checkpoints that it has saved before a repair.
   const std::vector<std::shared_ptr<znode::State>>& saved_trees() const { return saved_trees_; }
   void set_can_save(bool can_save) { can_save_ = can_save; }
@@ -74,6 +81,7 @@ class Member : public ClientHost {
   std::map<uint64_t, Image> images_;  // of SnapshotRead
   std::optional<Restored> restored_;
   std::vector<zookeeper::Remark> remarks_;
+  Errands errands_;
 };
 
 class Ensemble {
@@ -82,7 +90,8 @@ class Ensemble {
   explicit Ensemble(int voters = 3, int observers = 0, size_t history_count = 500,
                     bool read_only_mode = false);
   // The same, but for what the fixture needs.
-  explicit Ensemble(const TestOptions& options, int voters = 3, int observers = 0);
+  explicit Ensemble(const TestOptions& options, int voters = 3, int observers = 0,
+                    const znode::Options& tree = {});
   ~Ensemble();
 
   Member& server(int64_t id) { return *members_.at(ServerId{id}); }

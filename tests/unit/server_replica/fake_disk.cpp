@@ -63,9 +63,9 @@ void Disk::work(const store::LogWork& work) {
 }
 
 std::unique_ptr<znode::State> Disk::base_state() const {
-  auto state = std::make_unique<znode::State>(znode::Options{});
+  auto state = std::make_unique<znode::State>(tree_options);
   if (!base) return state;
-  IncomingState incoming({}, base_zxid);
+  IncomingState incoming(tree_options, base_zxid);
   REQUIRE(incoming.feed(base->view(), true).ok());
   state->swap(incoming.state());
   return state;

@@ -28,6 +28,7 @@ struct Disk {
   std::optional<std::string> staged;
   Zxid staged_zxid;
   std::vector<store::Append> staged_log;
+  znode::Options tree_options;  // of base_state()
 
   void work(const store::LogWork& work);
   // What a start finds: the base and the log, all of it to be replayed.

@@ -1,0 +1,116 @@
+#!/usr/bin/python3
+"""Follows docs/isolation.md on separate hosts, while an application writes: isolation_jobs.py SERVER [--commit RELEASE_0_6_0] [test names]"""
+import json
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from harness.etcd import fetch
+from manual.catalog import Job
+from manual.hosts import isolate
+from manual.init_jobs import KeysCase, connect, install
+from manual.pages import blocks
+from manual.secure_ensemble import AS_WEB, FIRST
+
+AS_BOB = "paddock --profile prod/readers/bob/bob.profile"
+NO_PERMISSION = 4
+
+
+class IsolationCase(KeysCase):
+    def begin_without_isolation(self):
+        self.enter("paddock init prod zk1 zk2 zk3 --client web,shop")
+        self.enter("export PADDOCK_PROFILE=$PWD/prod/admin/admin.profile")
+        self.shell(f"{AS_WEB} create /web/greeting hello")
+        self.start_shop()
+        self.assert_isolated(False)
+
+    def assert_isolated(self, is_isolated):
+        self.assert_admitted("prod/clients/shop/client.pem", "get --fresh /web/greeting", code=NO_PERMISSION * is_isolated)
+        self.assert_admitted("prod/clients/web/client.pem", "get --fresh /web/greeting")
+
+    def servers_with(self, finding):
+        rows = [json.loads(line) for line in self.shell("paddock -o json health", code=None).splitlines() if line.startswith('{"server"')]
+        return [row["server"].split(":")[0] for row in rows if finding in {each["what"] for each in row["findings"]}]
+
+    def turn_on(self):
+        self.follow(Job.ISOLATE)
+        self.assert_isolated(True)
+        self.assertEqual(self.shell("paddock getAcl /web"), "'x509,'CN=web\n: cdrw\n")
+        self.replay(*blocks(Job.ISOLATE.page, "Isolation and readers")[:1], code=NO_PERMISSION)
+        self.replay(*blocks(Job.ISOLATE.page, "The rule"))
+        self.shell(f"{AS_WEB} setquota -N 1 /shop", code=NO_PERMISSION)
+
+
+class Running(IsolationCase):
+    def test_isolation_is_turned_on_and_off_and_a_reader_joins_while_a_client_writes(self):
+        self.begin_without_isolation()
+        self.do(self.begin_to_turn_on_and_finish, self.add_and_remove_a_reader, self.turn_off)
+        self.stop_shop()
+
+    def begin_to_turn_on_and_finish(self):
+        self.shell("paddock init prod --isolate >/dev/null")
+        self.assertIn("isolation needs install.sh --restart", self.shell(install("zk1")))
+        self.shell(install("zk1", "--restart"))
+        self.wait_for("health warns", lambda: self.servers_with("isolation_differs") == ["zk2", "zk3"])
+        self.turn_on()
+        # The application needs no ADMIN on its top-level node to undo its own mistakes.
+        self.shell(f"{AS_WEB} -c 'create -p /web/a/b 1' -c 'deleteall /web/a' -c 'restore --yes --missing /web/a' -c 'get /web/a/b'")
+
+    def add_and_remove_a_reader(self):
+        before = self.starts()
+        self.follow(Job.ADD_READER)
+        self.assertEqual(self.shell(f"{AS_BOB} -c 'tree /web/a' -c 'du /web' -c 'history /web/greeting' -c 'top --once' >/dev/null"), "")
+        self.assertIn("leader", self.shell(f"{AS_BOB} health", code=None))
+        self.assertIn("greeting", self.shell(f"{AS_BOB} cp -r / json:-"))
+        for command in ("lock nightly -- true", "set /web/greeting x"):
+            output = self.shell(f"{AS_BOB} {command} && echo done", code=None)
+            self.assertIn("a reader can change nothing; use the profile of an application", output)
+            self.shell(f"{AS_WEB} {command}")
+
+        self.shell("cp prod/readers/bob/client.pem leaked.pem; paddock init prod --revoke bob | sh -e")
+        self.assert_locked_out("leaked.pem")
+        self.assert_admitted("prod/readers/bob/client.pem", "get /web/greeting")
+        self.shell("paddock init prod --remove bob | sh -e")
+        self.assert_locked_out("prod/readers/bob/client.pem")
+        self.hosts["zk1"].run("grep bob /etc/paddock/zoo.cfg", code=1)
+        self.assertEqual(self.starts(), before)
+
+    def turn_off(self):
+        self.assertIn("isolation stays off", self.follow(Job.END_ISOLATION))
+        self.assert_isolated(False)
+
+
+class Upgraded(IsolationCase):
+    has_packages = False
+
+    def test_the_installer_and_health_name_a_server_of_the_last_release_without_isolation(self):
+        for host in self.hosts.values():
+            host.install(cases.options.previous)
+        self.begin_without_isolation()
+        self.operator.install(self.hosts.programs)
+        self.shell("paddock init prod --isolate --reader bob >/dev/null")
+        before = self.starts()
+        for option in ("", "--restart"):
+            self.assertIn("has neither isolation nor readers. Upgrade", self.shell(install("zk1", option), code=1))
+        self.assertEqual(self.starts(), before)
+        for number, name in enumerate(FIRST, 1):
+            self.hosts[name].install(self.hosts.programs)
+            self.shell(f"paddock drain {name}:2281")
+            self.restart(name)
+            self.shell(install(name, "--restart"))
+            self.wait_for("health warns", lambda older=list(FIRST[number:]): self.servers_with("isolation_differs") == older)
+        self.do(self.turn_on)
+        self.shell(f"{connect('zk2', 'prod/readers/bob/client.pem')} create /locks/a", code=NO_PERMISSION)
+        self.stop_shop()
+        self.operator.install(cases.options.previous)
+        self.assertIn("a later release", self.shell("paddock init prod --renew", code=1))
+
+
+if __name__ == "__main__":
+    cases.parse(("--commit", {}))
+    # A first fetch needs the network, which isolate() takes away.
+    if cases.options.commit:
+        cases.options.previous = fetch("paddock", cases.options.commit)
+    isolate()
+    cases.run()
