@@ -42,6 +42,7 @@ void RoleCycle::settle() {
   } while (has_role_ended());
   note_established_epoch();
   if (configs_.revision() != known_revision_) note_reconfigured();
+  if (known_epoch_ && log_.identity.take_committed_voters()) log_.store_lineage();
   if (started_at_ && configs_.latest().version != peers_version_) update_election_peers();
   if (!learning() || !learning()->failure_detector().take_notice_due()) return;
   for (const ServerId id : configs_.everyone()) {
@@ -352,6 +353,7 @@ void RoleCycle::election_message(ServerId from, const quorum::Notification& mess
   if (message.version == quorum::kNoticeOfSilence && is_outdated && configs_.find(from))
     election_.notify(from);
   election_.receive(from, vote, context_.now);
+  if (is_electing() && state_.peer_logs.has_twin() && log_.identity.note_twin()) log_.store_lineage();
   if (const auto owner = state_.peer_logs.owner_of(from)) configs_.stand_in(from, *owner);
   check_election_result();
 }

@@ -39,6 +39,13 @@ WaitReason EngineStatus::wait_reason() const {
   using Kind = WaitReason::Kind;
   if (const auto verifier = roles_.awaited_verifier(); verifier && !roles_.looking())
     return {Kind::address_rejected, {*verifier}, state_.peers.of(*verifier).unverified_address.value_or("")};
+  if (const auto absent = roles_.leading() ? roles_.leading()->absent_from_bootstrap() : std::set<ServerId>{};
+      !absent.empty()) {
+    return {
+        Kind::link_fails, absent,
+        "a new ensemble starts only when every voter has connected to the quorum port of its leader. "
+        "Check that every voter runs, and that the server.N lines and firewalls let it reach this server"};
+  }
   const bool is_looking = roles_.looking() && !state_.context.is_standalone();
   WaitReason wait = state_.peer_logs.wait_reason();
   if (!is_looking && wait.kind != Kind::other_cluster) wait = {};

@@ -477,6 +477,19 @@ class Waits(WaitCase):
         member.start()
         self.assert_serves({*DATA, "first", "large"})
 
+    def test_link_fails_in_a_bootstrap_ends_when_the_line_is_corrected(self):
+        self.create()
+        for number in (2, 3):
+            host, _, election = self.lines[number].split(":")
+            self.ensemble[1].settings[f"server.{number}"] = f"{host}:{free_port()}:{election}"
+        self.ensemble.start(wait=False)
+        self.reach(link_fails=(3,))
+        self.expect_advice(3, f"the link to {SERVERS} fails repeatedly: a new ensemble .* server.N lines", [1])
+        self.ensemble[1].terminate()
+        self.configure((1,), voters=self.lines)
+        self.ensemble.start(1, wait=False)
+        self.assert_serves(names=())
+
     def test_lacks_commits_ends_when_the_missing_voter_starts(self):
         # Server 3 gets the files of an Apache server that has stored an epoch before its transactions.
         self.create()

@@ -12,6 +12,8 @@ namespace {
 constexpr int64_t kAwaitedJoinMs = 2000;
 // The first voters get twice as long to promise as the late ones have needed, and at least this much more.
 constexpr int64_t kPromiseGraceMs = 100;
+// A voter that needs longer to join is reported to the operator.
+constexpr int64_t kUsualJoinMs = 1000;
 
 }  // namespace
 
@@ -75,6 +77,16 @@ void LeaderDiscovery::choose_epoch() {
   last_progress_ = context_.now;
   log_.identity.lead_epoch(epoch_);
   log_.outbox.hold(log_.accept_epoch(epoch_), EpochPromise{epoch_});
+}
+
+std::set<ServerId> LeaderDiscovery::absent_from_bootstrap() const {
+  if (epoch_ != 0 || !is_recovering(own_id_) || context_.now < last_progress_.plus_ms(kUsualJoinMs))
+    return {};
+  std::set<ServerId> absent = configs_.voters_except(context_.self());
+  std::erase_if(absent, [this](ServerId id) {
+    return learners_.of_server(id) || learners_.of_server(recovering_id(id));
+  });
+  return absent;
 }
 
 // --- Collecting promises

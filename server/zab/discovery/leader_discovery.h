@@ -60,6 +60,8 @@ class LeaderDiscovery {
     return is_recovering(learner.server()) && quorums_.has_promise(learner.server());
   }
   bool is_quorum_synced() const { return quorums_.synced(); }
+  // The voters without a link, if a bootstrap has been waiting for them for a while.
+  std::set<ServerId> absent_from_bootstrap() const;
   // 0 until a quorum has joined.
   uint32_t epoch() const { return epoch_; }
   Instant last_progress() const { return last_progress_; }

@@ -244,12 +244,16 @@ std::set<ServerId> PeerLogs::skipped_voters() const {
 // --- Rule "copied directories"
 
 // Two servers cannot both have served the same data standalone.
-bool PeerLogs::is_or_has_copy() const {
-  if (own_.is_copy) return true;
+bool PeerLogs::has_twin() const {
   const auto is_twin = [this](ServerId id, const LogSummary& log) {
     return configs_.is_voter(id) && !is_foreign(id) && was_standalone(log) && !is_superseded(log, own_.log);
   };
   return was_standalone(own_.log) && !reporters(is_twin).empty();
+}
+
+bool PeerLogs::is_or_has_copy() const {
+  if (own_.is_copy) return true;
+  return has_twin();
 }
 
 std::set<ServerId> PeerLogs::awaited_by_copy() const {

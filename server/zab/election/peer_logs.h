@@ -81,6 +81,8 @@ class PeerLogs {
   // The leader may need this empty server for the first epoch of changed voters, although its followers are
   // no quorum of those.
   bool may_be_needed_by(ServerId leader, const std::set<ServerId>& followers) const;
+  // Rule 3: this server and another voter both have the data of a standalone server.
+  bool has_twin() const;
   // Rule 3: a candidate with less gets no vote.
   Position least_to_vote_for() const;
   // Rule 5. Returns 0 unless this directory is a copy.

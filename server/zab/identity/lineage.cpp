@@ -20,6 +20,7 @@ constexpr uint8_t kHasFirstEpoch = 1;
 constexpr uint8_t kHasVoters = 2;
 constexpr uint8_t kHasOwner = 4;
 constexpr uint8_t kBeganAlone = 8;  // earlier versions ignore it
+constexpr uint8_t kHasTwin = 16;
 constexpr size_t kVoterBytes = 24;
 constexpr size_t kMarkBytes = 20;
 constexpr size_t kLeastVotersBytes = 13;
@@ -77,6 +78,7 @@ Lineage Lineage::followed_by(const EpochMark& next, uint32_t logged_epoch, const
   if (following.marks.size() > kMaxMarks) following.marks.erase(following.marks.begin() + 1);
   following.voters = without_addresses(members);
   following.previous = {};
+  following.has_twin = false;
   return following;
 }
 
@@ -135,7 +137,8 @@ void write_lineage(jute::Writer& writer, const Lineage& lineage) {
   writer.write_byte(kLineageVersion);
   writer.write_byte(static_cast<uint8_t>((lineage.has_first_epoch ? kHasFirstEpoch : 0) |
                                          (lineage.voters ? kHasVoters : 0) | (lineage.owner ? kHasOwner : 0) |
-                                         (lineage.began_alone ? kBeganAlone : 0)));
+                                         (lineage.began_alone ? kBeganAlone : 0) |
+                                         (lineage.has_twin ? kHasTwin : 0)));
   if (lineage.voters) write_voters(writer, *lineage.voters);
   if (lineage.owner) writer.write_long(lineage.owner->value);
   writer.write_int(static_cast<int32_t>(lineage.marks.size()));
@@ -155,6 +158,7 @@ Lineage read_lineage(jute::Reader& reader) {
   const uint8_t flags = reader.read_byte();
   lineage.has_first_epoch = (flags & kHasFirstEpoch) != 0;
   lineage.began_alone = (flags & kBeganAlone) != 0;
+  lineage.has_twin = (flags & kHasTwin) != 0;
   if ((flags & kHasVoters) != 0) lineage.voters = read_voters(reader);
   if ((flags & kHasOwner) != 0) lineage.owner = ServerId{reader.read_long()};
   for (size_t left = read_count(reader, kMarkBytes); left > 0; --left) {

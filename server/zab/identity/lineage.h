@@ -39,7 +39,8 @@ struct Lineage {
   // The first mark and the newest ones are kept.
   static constexpr size_t kMaxMarks = 64;
 
-  // The voters of the last epoch, without addresses. Empty for a standalone server; nullopt if unknown.
+  // The voters of the last epoch or of its last reconfiguration, without addresses. Empty for a standalone
+  // server; nullopt if unknown.
   std::optional<Membership> voters;
   // The server that has stored it. Another server's id shows a copied directory. Nullopt: unknown.
   std::optional<ServerId> owner;
@@ -49,6 +50,8 @@ struct Lineage {
   bool began_alone = false;
   // Empty once the last epoch is known to be established. Releases up to 0.6.0 ignore it.
   PreviousVoters previous = {};
+  // It is a standalone server's, and another voter has reported the same data. Those releases ignore it too.
+  bool has_twin = false;
 
   // The first known token in hexadecimal, or empty.
   std::string name() const;

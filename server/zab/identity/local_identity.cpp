@@ -76,9 +76,12 @@ LocalSummary LocalIdentity::summary() const {
   const bool has_kept = log.state == LogSummary::State::intact && has_own_promises && !is_copy_;
   log.promises = has_kept ? LogSummary::Promises::kept : LogSummary::Promises::lost;
   log.counts_empty_voters = true;
-  return {std::move(log), has_own_promises,
-          may_bootstrap_, knows_members_ || context_.is_standalone(),
-          is_copy_,       context_.options.asks_before_bootstrap};
+  return {std::move(log),
+          has_own_promises,
+          may_bootstrap_,
+          knows_members_ || context_.is_standalone(),
+          is_copy_ || lineage_.has_twin,
+          context_.options.asks_before_bootstrap};
 }
 
 bool LocalIdentity::forget_previous_voters() {
@@ -94,6 +97,20 @@ bool LocalIdentity::forget_previous_voters_like(const LogSummary& other) {
       !theirs.marks.empty() && !lineage_.marks.empty() && theirs.marks.back() == lineage_.marks.back();
   return other.counts_empty_voters && has_same_epoch && theirs.previous.sets.empty() &&
          forget_previous_voters();
+}
+
+// An operator can still edit the files, or turn reconfigEnabled off.
+bool LocalIdentity::take_committed_voters() {
+  const Membership& committed = configs_.committed();
+  if (!context_.options.reconfig_enabled || !lineage_.voters || committed.version <= lineage_.voters->version)
+    return false;
+  lineage_.voters = without_addresses(committed);
+  publish_previous_voters();
+  return true;
+}
+
+bool LocalIdentity::note_twin() {
+  return !std::exchange(lineage_.has_twin, true);
 }
 
 bool LocalIdentity::disown_standalone_data(Zxid received) {

@@ -28,7 +28,7 @@ struct LocalSummary {
   bool has_promises = true;    // the directory records what this server has promised
   bool may_bootstrap = false;  // without the other voters, because of the file `initialize`
   bool knows_members = true;   // false: a later configuration cannot be parsed
-  bool is_copy = false;        // the directory is a copy, and its original may have continued
+  bool is_copy = false;        // the directory is a copy or has one, and the other may have continued
   bool asks_first = false;     // `may_bootstrap` applies only after the other voters have been tried
 };
 
@@ -53,6 +53,10 @@ class LocalIdentity {
   [[nodiscard]] bool forget_previous_voters();
   // The same, if the report of another server shows that.
   [[nodiscard]] bool forget_previous_voters_like(const LogSummary& other);
+  // This server serves, and the committed configuration may have changed.
+  [[nodiscard]] bool take_committed_voters();
+  // Another voter has the same data of a standalone server, and may continue from it without this one.
+  [[nodiscard]] bool note_twin();
   // A leader's data is about to be written. An empty directory counts as a standalone server's, and a part of
   // that data must not.
   [[nodiscard]] bool disown_standalone_data(Zxid received);

@@ -92,6 +92,7 @@ class Leading {
     return broadcast_ ? std::optional(discovery_.epoch()) : std::nullopt;
   }
   bool leads_without(ServerId member) const;  // see EngineStatus
+  std::set<ServerId> absent_from_bootstrap() const { return discovery_.absent_from_bootstrap(); }
   bool may_propose() const { return is_active() && !context_.is_state_suspect; }
   Zxid last_proposed() const { return broadcast_ ? broadcast_->last_proposed() : log_.disk.last_appended(); }
   void report(EngineMetrics& metrics) const;

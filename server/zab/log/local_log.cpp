@@ -28,7 +28,7 @@ LocalLog::LocalLog(const Context& context, Configs& configs, Outgoing& out, cons
   const bool is_derived =
       recovered.lineage.empty() && (identity.lineage().voters || recovered.from_zookeeper);
   if (is_derived && !context.is_standalone() && identity.summary().log.state == LogSummary::State::intact)
-    disk.write_lineage(encode_lineage(identity.lineage()));
+    store_lineage();
 }
 
 Status LocalLog::check_txn(Zxid zxid, const quorum::Buffer& txn) const {

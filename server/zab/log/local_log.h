@@ -47,14 +47,15 @@ class LocalLog {
     return disk.accept_epoch(epoch, encode_lineage(identity.next_lineage()));
   }
   DiskSeq enter_epoch(uint32_t epoch) { return disk.enter_epoch(epoch, identity.encode_for_disk()); }
-  // The current epoch is established. Requires: it is durable.
+  // Stores a change of identity.lineage() with the current epoch. Requires: no later epoch is being entered.
+  void store_lineage() { disk.write_lineage(encode_lineage(identity.lineage())); }
+  // The current epoch is established.
   void forget_previous_voters() {
-    if (identity.forget_previous_voters()) disk.write_lineage(encode_lineage(identity.lineage()));
+    if (identity.forget_previous_voters()) store_lineage();
   }
   // Call it before a leader's snapshot or transaction of this zxid is written.
   void prepare_to_receive(Zxid zxid) {
-    if (zxid > Zxid{} && identity.disown_standalone_data(zxid))
-      disk.write_lineage(encode_lineage(identity.lineage()));
+    if (zxid > Zxid{} && identity.disown_standalone_data(zxid)) store_lineage();
   }
   // Finds the pending configuration again after the log was truncated or replaced.
   void rescan_configs();

@@ -86,8 +86,14 @@ bool Configs::is_change_unestablished(const Support& support) const {
 
 // Every disk that is left has shown its position, and none is ahead of a candidate without a transaction.
 bool Configs::is_bootstrap(const Support& support) const {
-  return !support.blank.empty() && std::ranges::all_of(everyone(), [&](ServerId id) {
-    return !is_voter(id) || support.voters.contains(id) || support.blank.contains(id);
+  if (support.blank.empty()) return false;
+  std::vector<const Membership*> sets = previous_voters();
+  sets.insert(sets.end(), {&committed_, &proposed(), &latest()});
+  return std::ranges::all_of(sets, [&](const Membership* voters) {
+    return std::ranges::all_of(voters->members, [&](const auto& member) {
+      return member.second.observer || support.voters.contains(member.first) ||
+             support.blank.contains(member.first);
+    });
   });
 }
 

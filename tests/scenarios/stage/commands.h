@@ -20,6 +20,7 @@
 //   linger 3>1                  notifications on this way survive a crash of their sender
 //   checkpoint 1, purge 1 1:1
 //   edit 1 2 3 to 3 4 5 [observers 1 2]   the members in the files of servers that are down
+//   edit static 1 2 to 1 2 3              the same, and reconfigEnabled is turned off
 // Use
 //   propose 3 a b, sync 3 7, ask 1 word, resign 3, show 1 2 3
 // Puppets: servers that say what the scenario says

@@ -58,14 +58,16 @@ zab::Membership read_members(Words& words) {
 
 }  // namespace
 
-// edit IDS to IDS [observers IDS]
+// edit [static] IDS to IDS [observers IDS]
 Status edit(Stage& stage, Words& words) {
+  const bool is_static = words.take("static");
   std::vector<int64_t> edited;
   while (words.ok() && words.more() && !words.take("to")) edited.push_back(words.number());
   const zab::Membership membership = read_members(words);
   for (const int64_t id : edited) {
     if (!stage.cluster.has(id) || running(stage, id) != nullptr) return words.fault("a server that is down");
     stage.cluster.machine(id).options.membership = membership;
+    if (is_static) stage.cluster.machine(id).options.reconfig_enabled = false;
   }
   stage.cluster.safety().begin(membership);
   return words.status("servers");

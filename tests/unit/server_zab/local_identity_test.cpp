@@ -96,6 +96,21 @@ TEST_CASE("a part of a leader's data does not turn an empty directory into a sta
   CHECK(OwnServer(recovered).identity.summary().log.state == LogSummary::State::damaged);
 }
 
+TEST_CASE("a standalone server's data counts as a copy from the report of a twin until its next epoch") {
+  store::Recovered recovered = after_serving(kHere);
+  recovered.lineage = encode_lineage({Membership{}, {}, true, {{3, 77, Zxid{}}}});
+  OwnServer original(recovered);
+  CHECK_FALSE(original.identity.summary().is_copy);
+  REQUIRE(original.identity.note_twin());
+
+  recovered.lineage = encode_lineage(original.identity.lineage());
+  OwnServer restarted(recovered);
+  CHECK(restarted.identity.summary().is_copy);
+  restarted.identity.lead_epoch(4);
+  restarted.identity.entered();
+  CHECK_FALSE(restarted.identity.summary().is_copy);
+}
+
 TEST_CASE("the previous voters name a renumbered server by its new id") {
   Membership previous = voters_of_three();
   previous.members.erase(kHere);
