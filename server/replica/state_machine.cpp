@@ -49,7 +49,10 @@ zab::EngineOptions engine_options(const ReplicaOptions& options, const znode::St
     return engine;
   }
   auto known = zab::parse_membership(text);
-  if (known) engine.previous_voters = zab::without_addresses(*known);
+  // A server that is stopped before its first epoch has only copied the node from its files.
+  const bool is_new =
+      recovered.epochs.current == 0 && recovered.last_logged == Zxid{} && recovered.damage.empty();
+  if (known) engine.previous_voters = is_new ? zab::Membership{} : zab::without_addresses(*known);
   // The state may have a committed configuration that is newer than the files.
   if (engine.reconfig_enabled && zab::version_in(text) > engine.membership.version) {
     if (!known) engine.unreadable_members = known.fault();

@@ -89,8 +89,9 @@ WaitReason EngineStatus::missing_quorum() const {
     return absent;
   };
   std::set<ServerId> missing;
+  const bool is_bootstrap = !support_of(reachable).blank.empty();  // it needs all previous voters
   for (const Membership* const previous : configs().previous_voters()) {
-    if (!previous->is_quorum(reachable)) missing.merge(absent_from(*previous));
+    if (is_bootstrap || !previous->is_quorum(reachable)) missing.merge(absent_from(*previous));
   }
   if (!missing.empty() && !configs().may_begin_epoch(support_of(reachable)))
     return {Kind::previous_voters_missing, missing};

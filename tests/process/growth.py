@@ -47,6 +47,14 @@ class AbsentServers(GrowthCase):
     def test_three_grow_to_five(self):
         self.grow_to_five([cases.options.server] * 3, cases.options.server)
 
+    def test_voters_that_never_came_are_removed_before_the_first_start(self):
+        self.create(5)
+        self.ensemble.start(1, 2, 3, wait=False)
+        self.reach(first_start=(1, 2, 3))
+        self.ensemble.stop()
+        self.configure((1, 2, 3), voters=(1, 2, 3))
+        self.fill(1, 2, 3)
+
     def test_a_standalone_apache_server_grows_with_paddock(self):
         self.grow_to_three(APACHE, cases.options.server)
 

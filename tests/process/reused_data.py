@@ -142,6 +142,13 @@ class Staging(StagingCase):
         self.force(staging[1])
         self.assert_separate(staging)
 
+    def test_a_forced_copy_on_localhost_keeps_its_own_member(self):
+        production, staging = self.run_production(is_killed=True), self.dynamic("staging", 1)
+        self.fill(staging, production, 1)
+        self.force(staging[1])
+        staging.lines[1] = staging[1].settings["server.1"] = staging.lines[1].replace("127.0.0.1", "localhost", 1)
+        self.assert_separate(staging)
+
     def test_with_a_shared_address_the_stored_members_apply_and_the_ignored_line_is_named(self):
         ensemble = self.dynamic("production").start()
         self.write(ensemble[1], "kept")

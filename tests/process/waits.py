@@ -425,6 +425,18 @@ class Waits(WaitCase):
         self.force(2)
         self.assert_serves()
 
+    def test_previous_voters_missing_ends_when_a_bootstrap_has_them_as_observers(self):
+        self.create(5).start().stop()
+        self.replace_disks(3)
+        self.configure((1, 2, 3), voters=(1, 2, 3))
+        self.ensemble.start(1, 2, 3, wait=False)
+        self.reach(previous_voters_missing=(1, 2))
+        self.expect_advice(1, f"List {SERVERS} in the server.N lines of all servers again, as voters or observers", [4, 5])
+        self.ensemble.stop()
+        self.configure(self.lines, voters=(1, 2, 3), observers=(4, 5))
+        self.ensemble.start(wait=False)
+        self.assert_serves(names=())
+
     def test_other_cluster_ends_with_a_quarantine_also_of_a_separate_log(self):
         self.create()
         self.ensemble[1].settings["dataLogDir"] = self.ensemble[1].directory / "log"

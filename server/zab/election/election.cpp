@@ -483,8 +483,13 @@ bool Election::is_quorum_without(ServerId candidate, std::set<ServerId> voters) 
       return log && version_in(log->pending_config) == reported->version;
     });
   }
-  return configs_.is_quorum_for_epoch(voters) ||
-         (configs_.has_previous_voters() && configs_.may_begin_epoch(peer_logs_.support_of(voters, self_)));
+  const Support support = peer_logs_.support_of(voters, self_);
+  // The empty voters of a bootstrap vote, but count only together with all others, and so with the candidate.
+  const bool is_bootstrap =
+      votes() && std::ranges::none_of(voters, [this](ServerId id) { return peer_logs_.is_older(id); }) &&
+      std::ranges::any_of(voters, [&](ServerId id) { return support.empty.contains(id); });
+  return configs_.is_quorum_for_epoch(is_bootstrap ? support.voters : voters) ||
+         ((is_bootstrap || configs_.has_previous_voters()) && configs_.may_begin_epoch(support));
 }
 
 // It doubles with each failure, so that a connection that is only slow succeeds in the end.

@@ -104,6 +104,9 @@ bool LocalIdentity::take_committed_voters() {
   const Membership& committed = configs_.committed();
   if (!context_.options.reconfig_enabled || !lineage_.voters || committed.version <= lineage_.voters->version)
     return false;
+  // The older version records that the epoch has ignored the stored configuration (stored_configs.h).
+  if (Zxid{committed.version}.counter() == 0 && configs_.ignored_version() > lineage_.voters->version)
+    return false;
   lineage_.voters = without_addresses(committed);
   publish_previous_voters();
   return true;
