@@ -49,7 +49,9 @@ ErrorCode read(const State& state, Watches& watches, const ReadRequest& request,
                WatchSink& sink);
 
 // After a login or a change of a gate: hands `sink` the withheld events that the connection may now receive.
-// Ignores the request's type and body. Requires: request.identities and request.withheld are set.
-void release_withheld(const State& state, Watches& watches, const ReadRequest& request, WatchSink& sink);
+// It examines only the paths that begin with `prefix`, and ignores the request's type and body.
+// Requires: request.identities and request.withheld are set.
+void release_withheld(const State& state, Watches& watches, const ReadRequest& request,
+                      std::string_view prefix, WatchSink& sink);
 
 }  // namespace paddock::znode

@@ -352,10 +352,12 @@ class Planner {
 
   void add_isolation_steps(const std::set<std::string>& clients) {
     for (const std::string& name : clients) {
+      // A client that only scrapes metrics may never have got its node.
       script_.add(
           "Close each application's top-level node. This replaces its ACL, so add an entry for any other\n"
           "application that uses the node.",
-          script_.as_admin(fmt::format("setAcl /{} {}", name, client_acl(name))));
+          script_.as_admin(fmt::format("setAcl /{} {} || ", name, client_acl(name))) +
+              script_.as_admin(fmt::format("create /{} '' {}", name, client_acl(name))));
     }
     script_.add_restarts(
         "Turn isolation on. The servers restart one at a time. An etcd port needs its users or its own\n"

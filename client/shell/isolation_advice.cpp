@@ -40,12 +40,12 @@ const reports::IsolationReport& IsolationAdvice::settings(Shell& shell) {
   if (settings_ && servers_ == shell.options().servers) return *settings_;
   servers_ = shell.options().servers;
   reports::IsolationReport& found = settings_.emplace();
-  const auto given = parse_connect_string(servers_);
-  if (!given) return found;
-  for (const auto& report : fetch_reports(given->hosts, shell.options().connection.transport, kTimeoutMs)) {
-    found.is_on = found.is_on || report.ports.isolation.is_on;
-    found.readers = std::max(found.readers, report.ports.isolation.readers);
-  }
+  const auto server = shell.zk().call<HostPort>([](Client& client, const Callback<HostPort>& done) {
+    done({ErrorCode::ok, client.server()});
+  });
+  if (!server) return found;
+  for (const auto& report : fetch_reports({server.value}, shell.options().connection.transport, kTimeoutMs))
+    found = report.ports.isolation;
   return found;
 }
 
@@ -75,6 +75,15 @@ std::string IsolationAdvice::for_history(Shell& shell, std::string_view path) {
     return "with isolation, the history of all nodes needs a super user or a reader; name your own subtree";
   return fmt::format("with isolation, {} must exist and let you read; otherwise ask an administrator",
                      top_level_node(shell, path));
+}
+
+std::string IsolationAdvice::for_purge(Shell& shell, std::string_view path) {
+  if (is_reader(shell)) return kReaderAdvice;
+  if (!settings(shell).is_on) return {};
+  return fmt::format(
+      "with isolation, {} must let you write, and only an administrator can purge that node itself; name a "
+      "node below it, or ask an administrator",
+      top_level_node(shell, path));
 }
 
 std::string IsolationAdvice::for_quota(Shell& shell) {

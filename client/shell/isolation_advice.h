@@ -1,7 +1,8 @@
 // IsolationAdvice explains a NoAuth that the node's own ACL does not: the client is a reader, or the servers
 // have paddock.isolation.
 //
-// Owner: Shell. It asks the servers once, at the first refusal that either feature could have caused.
+// Owner: Shell. It asks the session's server once, at the first refusal that either feature could have
+// caused.
 #pragma once
 
 #include <optional>
@@ -26,6 +27,7 @@ class IsolationAdvice {
   // Each returns an empty string if it does not apply. Requires: the shell has a connection.
   std::string for_path(Shell& shell, std::string_view path);
   std::string for_history(Shell& shell, std::string_view path);
+  std::string for_purge(Shell& shell, std::string_view path);
   std::string for_quota(Shell& shell);
 
  private:

@@ -39,7 +39,9 @@ class IsolationCase(KeysCase):
         self.assertEqual(self.shell("paddock getAcl /web"), "'x509,'CN=web\n: cdrw\n")
         self.replay(*blocks(Job.ISOLATE.page, "Isolation and readers")[:1], code=NO_PERMISSION)
         self.replay(*blocks(Job.ISOLATE.page, "The rule"))
-        self.shell(f"{AS_WEB} setquota -N 1 /shop", code=NO_PERMISSION)
+        self.assertIn("ask an administrator", self.shell(f"{AS_WEB} setquota -N 1 /shop", code=NO_PERMISSION))
+        self.assertIn("name a node below it", self.shell(f"{AS_WEB} history purge -r /web", code=NO_PERMISSION))
+        self.shell(f"{AS_WEB} history purge -r /web/greeting")
 
 
 class Running(IsolationCase):
@@ -49,13 +51,15 @@ class Running(IsolationCase):
         self.stop_shop()
 
     def begin_to_turn_on_and_finish(self):
-        self.shell("paddock init prod --isolate >/dev/null")
+        self.shell("paddock init prod --client scraper >/dev/null")  # without its node
+        self.shell("paddock init prod --isolate | grep 'setAcl /scraper' | sh -e; paddock stat /scraper")
         self.assertIn("isolation needs install.sh --restart", self.shell(install("zk1")))
         self.shell(install("zk1", "--restart"))
         self.wait_for("health warns", lambda: self.servers_with("isolation_differs") == ["zk2", "zk3"])
         self.turn_on()
         # The application needs no ADMIN on its top-level node to undo its own mistakes.
         self.shell(f"{AS_WEB} -c 'create -p /web/a/b 1' -c 'deleteall /web/a' -c 'restore --yes --missing /web/a' -c 'get /web/a/b'")
+        self.run_an_agent()
 
     def add_and_remove_a_reader(self):
         before = self.starts()

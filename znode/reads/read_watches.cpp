@@ -166,11 +166,19 @@ ErrorCode set_watches(Reading& reading, WatchSink& sink) {
   return complete ? ErrorCode::ok : ErrorCode::marshalling_error;
 }
 
-void release_withheld(const State& state, Watches& watches, const ReadRequest& request, WatchSink& sink) {
+void release_withheld(const State& state, Watches& watches, const ReadRequest& request,
+                      std::string_view prefix, WatchSink& sink) {
   std::string no_body;
   jute::Writer writer(no_body);
   Reading reading{state, watches, request, *request.identities, writer};
-  for (const auto& [watch, seen] : std::exchange(*request.withheld, {})) {
+  WithheldEvents& withheld = *request.withheld;
+  WithheldEvents examined;
+  for (const EventType event : {EventType::created, EventType::data_changed, EventType::children_changed}) {
+    auto next = withheld.lower_bound({event, std::string(prefix)});
+    while (next != withheld.end() && next->first.first == event && next->first.second.starts_with(prefix))
+      examined.insert(examined.end(), withheld.extract(next++));
+  }
+  for (const auto& [watch, seen] : examined) {
     const auto& [event, path] = watch;
     CatchUp catch_up(reading, sink, seen);
     if (event == EventType::data_changed) catch_up.data(path);

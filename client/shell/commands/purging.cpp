@@ -125,6 +125,9 @@ ExitCode purge_history(Shell& shell, const Arguments& arguments, const std::stri
       "The values remain in each server's transaction log and snapshots until those are replaced, and in "
       "every backup taken while they were current. Treat a secret as exposed, and change it.");
   if (code == ExitCode::ok) return code;
+  const std::string advice =
+      code == ExitCode::not_permitted ? shell.isolation_advice().for_purge(shell, path) : "";
+  if (!advice.empty()) return shell.fail(code, fmt::format("Not purged on {}: {}", failed, advice));
   return shell.fail(code,
                     fmt::format("Not purged on {}: run the command again when that is resolved", failed));
 }

@@ -126,7 +126,7 @@ ExitCode set_quota(Shell& shell, const Arguments& arguments) {
   if (is_at_or_below(path, "/zookeeper") || path == "/")
     return shell.wrong_usage("setquota: no quota on " + path);
   const auto node = shell.zk().exists(path);
-  if (!node) return shell.refuse(node.err, path);
+  if (!node) return refuse_quota_change(shell, node.err, path);
   const std::string other = other_quota(shell, path);
   if (!other.empty()) return shell.fail(ExitCode::refused, other);
   const auto current = shell.zk().get(limits_path(path));

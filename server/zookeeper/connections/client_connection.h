@@ -100,6 +100,7 @@ struct ClientConnection {
   SharedIdentities identities;
   std::unique_ptr<sasl::Exchange> login;  // once it has begun
   znode::WithheldEvents withheld;         // until it has authenticated (read_path.h)
+  size_t counted_withheld = 0;            // its share of ClientTable::withheld_watches()
   // Requests
   std::deque<WaitingRequest> waiting;
   int64_t counted = 0;     // those with xid > 0, of `waiting` and of what the throttle holds

@@ -118,6 +118,7 @@ void ClientTable::end(ClientConnection& connection) {
   const auto bound = by_session_.find(connection.session);
   if (bound != by_session_.end() && bound->second == &connection) by_session_.erase(bound);
   watches_.drop_connection(connection.id);
+  count_withheld(connection);
   counters_.outstanding -= static_cast<int64_t>(connection.waiting.size());
   for (const WaitingRequest& request : connection.waiting) large_requests_.end(request.asked.bytes);
   connection.waiting.clear();
@@ -127,6 +128,12 @@ void ClientTable::end(ClientConnection& connection) {
   connection.pings_queued = 0;
   connection.waiting_bytes = 0;
   promised_bytes_ -= std::exchange(connection.promised_bytes, 0);
+}
+
+void ClientTable::count_withheld(ClientConnection& connection) {
+  withheld_watches_ -= connection.counted_withheld;
+  connection.counted_withheld = connection.stage == Stage::closing ? 0 : connection.withheld.size();
+  withheld_watches_ += connection.counted_withheld;
 }
 
 void ClientTable::drop_output(ClientConnection& connection) {

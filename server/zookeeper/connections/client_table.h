@@ -56,6 +56,9 @@ class ClientTable {
   // Appends the watch events that the connection has yet to get. It must precede each response and each use
   // of the connection's watches.
   void catch_up(const ClientConnection& connection) { watches_.catch_up(connection.id); }
+  // Call it after the connection's withheld events have changed. Each stands for a watch.
+  void count_withheld(ClientConnection& connection);
+  size_t withheld_watches() const { return withheld_watches_; }
   // Where to append output; it will be in the next take_outputs().
   std::string& output(ClientConnection& connection);
   // Call it after the connection's output has grown or shrunk.
@@ -134,6 +137,7 @@ class ClientTable {
   IdCache<ConnectionId, ClientConnection> recent_by_id_;
   size_t output_bytes_ = 0;
   size_t promised_bytes_ = 0;
+  size_t withheld_watches_ = 0;
   size_t room_ = SIZE_MAX;
   size_t max_changed_bytes_ = SIZE_MAX;
   std::vector<ConnectionId> due_;

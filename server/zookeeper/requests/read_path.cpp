@@ -97,6 +97,7 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   late_body_.clear();
   jute::Writer late(late_body_);
   const ErrorCode err = read_into(late);
+  parts_.clients.count_withheld(connection);
   // A client may need several such requests, and a limit may close the connection at a later one. A newer
   // zxid would then hide the changes that the remaining watches have missed from the next server.
   const bool may_be_closed = parts_.options.limits.watches > 0 || parts_.options.limits.all_watches > 0;
@@ -109,7 +110,7 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   note_answer(connection, asked, body, now);
 }
 
-void ReadPath::release_withheld(ClientConnection& connection) {
+void ReadPath::release_withheld(ClientConnection& connection, std::string_view prefix) {
   // Each new identity costs a pass over the events, so a client must not be able to go on forever.
   constexpr size_t kMaxIdentities = 32;
   if (connection.withheld.empty()) return;
@@ -117,23 +118,27 @@ void ReadPath::release_withheld(ClientConnection& connection) {
   znode::ReadRequest request{connection.id, connection.session, OpCode::set_watches, {}};
   request.identities = connection.identities.get();
   request.withheld = &connection.withheld;
-  znode::release_withheld(parts_.state, parts_.watches, request, parts_.notifier);
+  znode::release_withheld(parts_.state, parts_.watches, request, prefix, parts_.notifier);
   if (connection.identities->size() >= kMaxIdentities) connection.withheld.clear();
+  parts_.clients.count_withheld(connection);
 }
 
 void ReadPath::applied(const znode::ApplyResult& result) {
-  bool has_gate_changed = false;
   const auto note = [&](const znode::OpResult& op) {
     const bool is_deletion = op.type == OpCode::remove || op.type == OpCode::delete_container;
     if (op.err != ErrorCode::ok || (!is_deletion && op.type != OpCode::set_acl)) return;
     if (is_deletion) child_lists_.note_deletion(parts_.state.tree(), op.path.view());
-    has_gate_changed |= znode::is_gate(op.path.view(), parts_.state.options());
+    if (znode::is_gate(op.path.view(), parts_.state.options())) release_behind_gate(op.path.view());
   };
   note(result.op);
   for (const znode::OpResult& part : result.parts) note(part);
-  if (!has_gate_changed) return;
-  parts_.clients.for_each([this](ClientConnection& connection) {
-    if (connection.stage == ClientConnection::Stage::established) release_withheld(connection);
+}
+
+void ReadPath::release_behind_gate(std::string_view gate) {
+  if (parts_.clients.withheld_watches() == 0) return;
+  const std::string prefix = gate == "/" ? "/zookeeper" : std::string(gate) + "/";
+  parts_.clients.for_each([&](ClientConnection& connection) {
+    if (connection.stage == ClientConnection::Stage::established) release_withheld(connection, prefix);
   });
 }
 
@@ -164,7 +169,7 @@ std::optional<ExceededLimit> ReadPath::exceeded_limit(const ClientConnection& co
   };
   if (is_over(limits.watches, parts_.watches.count_of(connection.id) + connection.withheld.size()))
     return ExceededLimit{OwnLimit::connection_watches, limits.watches};
-  if (is_over(limits.all_watches, parts_.watches.count()))
+  if (is_over(limits.all_watches, parts_.watches.count() + parts_.clients.withheld_watches()))
     return ExceededLimit{OwnLimit::watches, limits.all_watches};
   return std::nullopt;
 }

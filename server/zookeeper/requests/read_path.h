@@ -50,7 +50,7 @@ class ReadPath {
   void serve_waiting(ClientConnection& connection, Instant now);
   // The connection has gained identities. A client that authenticates only after its setWatches now gets the
   // events that it was not allowed to see, because it would otherwise wait for them forever.
-  void release_withheld(ClientConnection& connection);
+  void release_withheld(ClientConnection& connection, std::string_view prefix = {});
   // The memory that the response to this request would take now (connections/response_size.h).
   size_t response_bytes(const ClientConnection& connection, client::OpCode type, std::string_view body,
                         size_t guess_bytes = 0) const;
@@ -64,6 +64,7 @@ class ReadPath {
   void limit_cache(size_t bytes) { child_lists_.set_limit(parts_.state.tree(), bytes); }
 
  private:
+  void release_behind_gate(std::string_view gate);
   void note_answer(ClientConnection& connection, const Asked& asked, std::string_view body, Instant now);
   std::optional<ExceededLimit> exceeded_limit(const ClientConnection& connection,
                                               const znode::ReadRequest& request) const;

@@ -70,7 +70,11 @@ struct Twin {
 bool must_refuse_outsider(const Request& request) {
   if (request.path.starts_with("/a/")) return true;
   if (request.type == client::kAskPast) {
-    if (request.path == "/a" || request.path.starts_with("/missing")) return true;
+    const auto task =
+        static_cast<client::PastTask>(jute::decoded<client::PastRequest>(request.body).value().task);
+    const bool is_recursive = task == client::PastTask::onward || task == client::PastTask::subtree;
+    if (request.path == "/a" || request.path.starts_with("/missing") || (request.path == "/" && is_recursive))
+      return true;
   }
   if (request.type == client::kAskServer) return request.command != "status";
   return request.type == OpCode::maintain || (request.is_change && request.path.starts_with("/zookeeper/"));

@@ -123,6 +123,24 @@ TEST_CASE("the watches of a setWatches wait until their gate admits the client")
   CHECK(client.heard() == Heard{"changed /a/quiet"});
 }
 
+TEST_CASE("watches that wait behind a gate count toward the server's limit until their connection ends") {
+  World world({.max_all_watches = 2});
+  world.create("/a", acl_for("CN=a"));
+  world.create("/b", acl_for("CN=b"));
+  client::SetWatchesRequest watches;
+  watches.exist = {client::Text("/a/1"), client::Text("/a/2")};
+  Client outsider = world.connect(world.ensemble().follower(), "CN=c");
+  outsider.send(OpCode::set_watches, jute::encoded(watches));
+  REQUIRE(outsider.heard() == Heard{"1 ok"});
+
+  Actor actor(world, world.ensemble().follower(), "CN=b");
+  const Request watch{OpCode::get_data, jute::encoded(client::PathWatchRequest{"/b", true})};
+  CHECK(error_of(actor.send(watch)) == ErrorCode::system_error);
+  outsider.send(OpCode::close_session, "");
+  world.run();
+  CHECK(error_of(actor.send(watch)) == ErrorCode::ok);
+}
+
 TEST_CASE("a gate that grants only reading, or only writing, admits only that") {
   World world;
   world.create("/r", acl_for("CN=b", client::kPermRead));

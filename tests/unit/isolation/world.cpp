@@ -19,6 +19,7 @@ replica::TestOptions replica_options(const WorldOptions& options) {
   replica.access.reader_subjects = {"CN=reader"};
   replica.access.eager_acl_check = options.eager_acl_check;
   replica.limits.watches = options.max_watches;
+  replica.limits.all_watches = options.max_all_watches;
   return replica;
 }
 

@@ -28,6 +28,7 @@ struct WorldOptions {
   bool isolation = true;
   bool eager_acl_check = false;
   int64_t max_watches = 0;  // of a connection
+  int64_t max_all_watches = 0;
 };
 
 replica::TestOptions replica_options(const WorldOptions& options);
