@@ -93,6 +93,17 @@ class VariantObserver final : public Observer {
             server.id().value);
     world_.coverage.insert("divergence: a tree is replaced");
     seat.replaced = std::exchange(seat.variant, variant);
+    if (variant_of(server.disk().durable().checkpoint) != variant && !std::exchange(has_cut_power_, true))
+      cut_power_at_once(server);
+  }
+
+  // Other faults rarely hit the short time until a received snapshot is durable.
+  void cut_power_at_once(Server& server) {
+    world_.scheduler.after_ns(0, [&server] {
+      if (!server.up()) return;
+      server.crash(true);
+      server.start();
+    });
   }
 
   void save(Server& server, Seat& seat) {
@@ -103,6 +114,8 @@ class VariantObserver final : public Observer {
       replica.tree_saved(id, can_save ? Result<std::string>("saved") : make_fault("the disk is full"), now);
     });
   }
+
+  bool has_cut_power_ = false;
 };
 
 void diverge(Deployment& site, VariantObserver& observer) {

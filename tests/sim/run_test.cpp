@@ -86,13 +86,13 @@ TEST_CASE("divergence runs repair a minority, and keep all trees if no quorum ag
 }
 
 TEST_CASE("a server that crashes before a received snapshot is durable may return with its own tree") {
-  const RunResult result = run({.seed = 10008432, .divergence = true});
+  const RunResult result = run({.seed = 627, .divergence = true});
   CHECK_FALSE(result.violation);
   CHECK(result.coverage.contains("divergence: a crash undoes a replacement"));
 }
 
 TEST_CASE("a removed sole voter that could not write its files waits, and the members continue") {
-  const RunResult result = run({.seed = 10023032, .reconfigurations = true, .variation = 5});
+  const RunResult result = run({.seed = 10023032, .reconfigurations = true, .variation = 9});
   CHECK_FALSE(result.violation);
   CHECK(result.coverage.contains("reconfig: a removed server has files that list only itself"));
 }
