@@ -351,8 +351,14 @@ WaitState wait_state(const zab::Engine& engine, const ReplicaOptions& options) {
     const bool can_lead = configs.proposed().is_voter(id) && configs.may_lead(id);
     state.reachable[id] = {log, configs.is_voter(id), can_lead, has_leader};
   };
-  for (const auto& [id, vote] : status.reachable_peers())
-    add(id, vote.log.value_or(zab::LogSummary{}), !vote.ballot.looking());
+  const auto peers = status.reachable_peers();
+  // An empty server can wait for a candidate that lacks the previous voters, and therefore keeps looking.
+  const auto is_looking = [&](ServerId id) {
+    if (id == state.self) return status.role() == zab::Role::looking;
+    return peers.contains(id) && peers.at(id).ballot.looking();
+  };
+  for (const auto& [id, vote] : peers)
+    add(id, vote.log.value_or(zab::LogSummary{}), !is_looking(id) && !is_looking(vote.ballot.vote.leader));
   add(state.self, status.log_summary(), status.role() != zab::Role::looking);
   state.missing = configs.voters_except(state.self);
   std::erase_if(state.missing, [&](ServerId id) { return state.reachable.contains(id); });

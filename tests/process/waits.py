@@ -117,6 +117,14 @@ class WaitCase(HistoryCase):
         self.configure((1, 2, 3), voters=self.lines)
         self.ensemble.start(2, 3, wait=False)
 
+    def shrink_unused_ensemble(self):
+        """Five voters without a transaction are cut to three, of which one is wiped."""
+        self.create(5).start().stop()
+        self.replace_disks(3)
+        self.configure((1, 2, 3), voters=(1, 2, 3))
+        self.ensemble.start(1, 2, 3, wait=False)
+        self.reach(previous_voters_missing=(1, 2))
+
     # --- What health prints
 
     def health(self):
@@ -425,12 +433,13 @@ class Waits(WaitCase):
         self.force(2)
         self.assert_serves()
 
+    def test_previous_voters_missing_ends_by_force_in_a_bootstrap(self):
+        self.shrink_unused_ensemble()
+        self.force(2)
+        self.assert_serves(names=())
+
     def test_previous_voters_missing_ends_when_a_bootstrap_has_them_as_observers(self):
-        self.create(5).start().stop()
-        self.replace_disks(3)
-        self.configure((1, 2, 3), voters=(1, 2, 3))
-        self.ensemble.start(1, 2, 3, wait=False)
-        self.reach(previous_voters_missing=(1, 2))
+        self.shrink_unused_ensemble()
         self.expect_advice(1, f"List {SERVERS} in the server.N lines of all servers again, as voters or observers", [4, 5])
         self.ensemble.stop()
         self.configure(self.lines, voters=(1, 2, 3), observers=(4, 5))

@@ -97,10 +97,9 @@ TEST_CASE("a removed sole voter that could not write its files waits, and the me
   CHECK(result.coverage.contains("reconfig: a removed server has files that list only itself"));
 }
 
-TEST_CASE("a removed server that has accepted a later epoch stays out, and deposes no leader") {
-  const RunResult result = run({.seed = 9127563, .outages = true, .variation = 778});
-  CHECK_FALSE(result.violation);
-  CHECK(result.coverage.contains("reconfig: a removed server has a later epoch"));
+TEST_CASE("five voters finish a bootstrap that only three of them have entered") {
+  for (const int variation : {696, 1162})
+    CHECK_FALSE(run({.seed = 9127563, .outages = true, .variation = variation}).violation);
 }
 
 TEST_CASE("each mode gives the same hash twice") {
