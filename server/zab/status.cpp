@@ -51,6 +51,8 @@ WaitReason EngineStatus::wait_reason() const {
   if (!is_looking && wait.kind != Kind::other_cluster) wait = {};
   if (is_looking && wait.kind == Kind::none) wait = state_.commit_guard.wait_reason(state_.context.now);
   if (is_looking && wait.kind == Kind::none) wait = missing_quorum();
+  if (roles_.learning() && phase() == Phase::discovery && wait.kind == Kind::none)
+    wait = awaited_by_candidate();
   return wait.kind == Kind::none && phase() != Phase::broadcast ? state_.link_failures.wait_reason() : wait;
 }
 
@@ -98,6 +100,24 @@ WaitReason EngineStatus::missing_quorum() const {
   if (abstaining.empty()) return {};
   if (log_summary().state == LogSummary::State::intact) return {Kind::voters_empty, abstaining};
   return {Kind::first_start, absent_from(configs().committed())};
+}
+
+// The chosen candidate does not lead, because its data has previous voters that this server's lacks.
+WaitReason EngineStatus::awaited_by_candidate() const {
+  const std::map<ServerId, ReceivedVote> peers = reachable_peers();
+  const auto candidate = peers.find(leader());
+  if (candidate == peers.end() || !candidate->second.ballot.looking() || !candidate->second.log) return {};
+  std::set<ServerId> present = {state_.context.self()};
+  for (const auto& [id, last] : peers) present.insert(id);
+  std::set<ServerId> missing;
+  for (const Membership& previous : candidate->second.log->lineage.voter_sets(leader())) {
+    if (previous.version < configs().committed().version || same_voters(previous, configs().committed()))
+      continue;
+    std::set<ServerId> absent = Configs(previous).voters_except(state_.context.self());
+    std::erase_if(absent, [&](ServerId id) { return present.contains(id); });
+    missing.merge(absent);
+  }
+  return missing.empty() ? WaitReason{} : WaitReason{WaitReason::Kind::previous_voters_missing, missing};
 }
 
 const std::set<ServerId>& EngineStatus::bootstrapped_without() const {

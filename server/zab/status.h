@@ -132,6 +132,7 @@ class EngineStatus {
 
  private:
   WaitReason missing_quorum() const;
+  WaitReason awaited_by_candidate() const;
 
   const EngineState& state_;
   const RoleCycle& roles_;

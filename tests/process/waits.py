@@ -123,7 +123,7 @@ class WaitCase(HistoryCase):
         self.replace_disks(3)
         self.configure((1, 2, 3), voters=(1, 2, 3))
         self.ensemble.start(1, 2, 3, wait=False)
-        self.reach(previous_voters_missing=(1, 2))
+        self.reach(previous_voters_missing=(1, 2, 3))
 
     # --- What health prints
 
