@@ -18,7 +18,7 @@ SECTION = re.compile(r"^##+ (.*)", re.MULTILINE)
 TABLE = re.compile(r"^\| \[(.*)\]\(\.\./(?:guarantees|failure-model)\.md#.*\) \| Tests \|\n[-|]+((?:\n\|.*)+)", re.MULTILINE)
 ENTRY = re.compile(r"`([^`]+)`([^`]*)")
 CASE_OR_RULE = re.compile(r'"[^"]+"|\b[A-Z]\d+')
-SIMULATORS = {"sim_fixed_seeds": "tests/sim", "recipe_sim": "tests/recipe_sim", "peer_sim": "tests/peer_sim"}
+SIMULATORS = {"sim_fixed_seeds": "tests/sim", "sim_voter_changes": "tests/sim", "recipe_sim": "tests/recipe_sim", "peer_sim": "tests/peer_sim"}
 
 
 @functools.cache

@@ -151,6 +151,11 @@ void Cluster::send(Machine& machine, const zab::PacketOut& out) {
   if (to == link->leader && machine.nameless.count(out.link) == 0) {
     safety_.promised(machine.id, packet, machine.disk, machine.offered_epoch[out.link]);
   }
+  const bool is_confirmation = to != link->leader &&
+                               packet.type == static_cast<int32_t>(quorum::PacketType::ping) &&
+                               !packet.data.view().empty();
+  if (is_confirmation && machine.engine && machine.engine->status().phase() == zab::Phase::synchronization)
+    story_->wrong(fmt::format("{} confirms a quorum before it has one", machine.id));
   Bytes bytes = out.packet;
   if (poses_as_older_ && packet.type == static_cast<int32_t>(quorum::PacketType::leader_info)) {
     zab::LogSummary summary = zab::decode_log_summary(packet.data.view().substr(sizeof(int32_t))).value();

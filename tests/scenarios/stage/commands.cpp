@@ -58,6 +58,8 @@ Status servers(Stage& stage, Words& words) {
       options.standalone_enabled = false;
     } else if (words.take("no-reports")) {
       stage.cluster.omit_reports();
+    } else if (words.take("asks-first")) {
+      options.asks_before_bootstrap = true;
     } else if (words.take("older")) {
       stage.cluster.pose_as_older();
     } else if (words.take("spare")) {

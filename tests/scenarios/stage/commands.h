@@ -2,7 +2,7 @@
 //
 // Before the story
 //   servers 1 2 3 [observers 4] [groups 3] [tick 100] [history 500] [queue 1000] [last-counter 4]
-//           [weightless 3] [reconfig] [no-standalone] [no-reports] [older] [spare 5]
+//           [weightless 3] [reconfig] [no-standalone] [no-reports] [asks-first] [older] [spare 5]
 //   disk 1 [accepted 1] [current 1] [log 1:1=a 1:2=b] [committed 1:1] [checkpoint 1:1]
 //   watch roles sync commits disk packets votes configs    (nothing: from here on, nothing is told)
 // Time and movement
@@ -26,7 +26,8 @@
 // Puppets: servers that say what the scenario says
 //   puppet 2 3, vote 3>1 leads 3 1:5 of 1 round 4, dial 1>3, say 3>1 TRUNC 1:1, image 3>1 1:1=a [broken],
 //   hang up 3>1, confirm 3>1 1:4          `confirm` commits the last REQUEST of 1, and sends its INFORM
-//   say 1>3 FOLLOWERINFO 1:0 1 paddock    as Paddock 0.3.0; so is a vote that ends with: log 1:2 of 1 accepted 2
+//   say 1>3 FOLLOWERINFO 1:0 1 paddock    as Paddock 0.3.0; so is a vote that ends with: log 1:2 of 1
+//   accepted 2
 #pragma once
 
 #include <string>

@@ -6,6 +6,7 @@
 //    configuration.
 // 3. An epoch has one leader.
 // 4. A promise on the wire is on the disk (ACK, ACK of NEWLEADER, ACKEPOCH).
+// 5. A leader sends no quorum confirmation before it has a quorum.
 #pragma once
 
 #include <functional>
