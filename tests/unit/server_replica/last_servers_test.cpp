@@ -15,10 +15,18 @@ std::optional<zab::Membership> last_servers(const std::string& config, const sto
 }  // namespace
 
 TEST_CASE("the servers of a state are those that its configuration names") {
-  const auto servers = last_servers("server.1=a:1:2\nserver.2=b:1:2:observer\nversion=0", {});
+  store::Recovered recovered;
+  recovered.epochs = {1, 1};
+  const auto servers = last_servers("server.1=a:1:2\nserver.2=b:1:2:observer\nversion=0", recovered);
   REQUIRE(servers);
   CHECK(servers->is_voter(ServerId{1}));
   CHECK(servers->members.size() == 1);
+}
+
+TEST_CASE("a server that has stopped before its first epoch has no previous voters") {
+  const auto servers = last_servers("server.1=a:1:2\nserver.2=b:1:2\nversion=0", {});
+  REQUIRE(servers);
+  CHECK(servers->members.empty());
 }
 
 TEST_CASE(
