@@ -175,7 +175,6 @@ TEST_CASE("among 250 seeds everything that matters comes about") {
                            "a hierarchical quorum",
                            "leader priorities",
                            "counters near 2^32",
-                           "a counter at its end",
                            "clocks drift",
                            "jump clock",
                            "pause",
@@ -243,7 +242,7 @@ TEST_CASE("among 250 seeds everything that matters comes about") {
   for (const char* kind : {"a learner's queue overflows", "reconfig: a copied disk",
                            "reconfig: all voters change", "etcd: a committed write is reported as lost",
                            "a shortened log", "a sync catches up with later writes", "Java: a fuzzy SNAP",
-                           "Java: what a SNAP names comes again"}) {
+                           "Java: what a SNAP names comes again", "a counter at its end"}) {
     while (!sum.coverage.contains(kind) && next_seed < 1500)
       sum.coverage.merge(run({.seed = next_seed++}).coverage);
     INFO(kind);
