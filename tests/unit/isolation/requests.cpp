@@ -114,9 +114,9 @@ Request Requests::next(int64_t now) {
   now_ = now;
   // These stand for many kinds of request each.
   if (random_.one_in(4)) {
-    static const std::vector kFamilies = {client::kAskPast, client::kAskPast, client::kAskServer,
-                                          OpCode::multi, OpCode::multi_read};
-    return opcodes().at(one_of(kFamilies))(*this);
+    static const std::vector families = {client::kAskPast, client::kAskPast, client::kAskServer,
+                                         OpCode::multi, OpCode::multi_read};
+    return opcodes().at(one_of(families))(*this);
   }
   const auto& [type, generate] = *std::next(opcodes().begin(), below(static_cast<int32_t>(opcodes().size())));
   // Watches must live long enough to fire.
@@ -127,9 +127,9 @@ Request Requests::next(int64_t now) {
 }
 
 Request Requests::change() {
-  static const std::vector kTypes = {OpCode::create,   OpCode::create,   OpCode::create, OpCode::remove,
-                                     OpCode::set_data, OpCode::set_data, OpCode::set_acl};
-  return operation(one_of(kTypes));
+  static const std::vector types = {OpCode::create,   OpCode::create,   OpCode::create, OpCode::remove,
+                                    OpCode::set_data, OpCode::set_data, OpCode::set_acl};
+  return operation(one_of(types));
 }
 
 znode::AclView Requests::acl() {
