@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "protocol/base/check.h"
+#include "protocol/base/text.h"
 
 namespace paddock::certs {
 namespace {
@@ -283,6 +284,15 @@ std::string address_bytes(const std::string& text) {
   return ::inet_pton(AF_INET6, text.c_str(), bytes.data()) == 1 ? bytes : std::string();
 }
 
+bool wildcard_covers(std::string_view pattern, std::string_view host) {
+  const size_t star = pattern.find('*');
+  if (star == std::string_view::npos || host.size() < pattern.size() - 1) return false;
+  const std::string_view covered = host.substr(star, host.size() - (pattern.size() - 1));
+  return covered.find('.') == std::string_view::npos &&
+         to_lower(host.substr(0, star)) == to_lower(pattern.substr(0, star)) &&
+         to_lower(host.substr(star + covered.size())) == to_lower(pattern.substr(star + 1));
+}
+
 using SecurityCallback = int (*)(const SSL*, const SSL_CTX*, int, int, int, void*, void*);
 
 SecurityCallback usual_security() {
@@ -347,6 +357,23 @@ bool has_address_as_common_name(const X509* certificate, const std::string& addr
   if (certificate == nullptr || has_alternative_host(certificate)) return false;
   const std::string bytes = address_bytes(address);
   return !bytes.empty() && bytes == address_bytes(last_common_name(certificate));
+}
+
+bool has_wildcard_for(const X509* certificate, const std::string& host) {
+  if (certificate == nullptr) return false;
+  if (!has_alternative_host(certificate)) return wildcard_covers(last_common_name(certificate), host);
+  if (!address_bytes(host).empty()) return false;
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
+      GENERAL_NAMES_free);
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type != GEN_DNS) continue;
+    const std::string_view pattern(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName)),
+                                   static_cast<size_t>(ASN1_STRING_length(name->d.dNSName)));
+    if (wildcard_covers(pattern, host)) return true;
+  }
+  return false;
 }
 
 std::string indulgence_of(const SSL* connection) {

@@ -44,6 +44,11 @@ std::string last_common_name(const X509* certificate);
 // ZooKeeper accepts such a certificate for the address; OpenSSL and Go do not.
 bool has_address_as_common_name(const X509* certificate, const std::string& address);
 
+// Whether the certificate has a wildcard that covers `host`, a name or an IP address, as in ZooKeeper's
+// ZKHostnameVerifier: the first "*" of a name stands for any characters but a dot, in any label. The common
+// name counts only if no subjectAltName has a host name or an address, and it alone can cover an address.
+bool has_wildcard_for(const X509* certificate, const std::string& host);
+
 // Why OpenSSL alone would not have trusted the peer of this connection; empty: it would, or nobody did.
 std::string indulgence_of(const SSL* connection);
 

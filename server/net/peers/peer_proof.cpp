@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "protocol/base/text.h"
+#include "protocol/certs/java_trust.h"
 #include "server/net/peer_text.h"
 #include "server/net/tls/subject_name.h"
 
@@ -49,6 +50,16 @@ bool PeerProof::names(const std::string& host) const {
   if (!no_number) return holds_number(certificate.get(), number);
   return X509_check_host(certificate.get(), host.data(), host.size(), X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS,
                          nullptr) == 1;
+}
+
+bool PeerProof::names_as_zookeeper(const std::string& host) const {
+  if (!certificate) return false;
+  X509* const shown = certificate.get();
+  if (certs::has_wildcard_for(shown, host)) return true;
+  boost::system::error_code is_name;
+  const auto number = ip::make_address(host, is_name);
+  if (!is_name) return holds_number(shown, number) || certs::has_address_as_common_name(shown, host);
+  return X509_check_host(shown, host.data(), host.size(), X509_CHECK_FLAG_NO_WILDCARDS, nullptr) == 1;
 }
 
 bool PeerProof::names_as_go(const std::string& host) const {

@@ -15,8 +15,10 @@ struct PeerProof {
   static PeerProof of(Stream& stream);
 
   // The certificate is for that host, a name or a number, by its alternative names or, without any, its
-  // common name.
+  // common name. Wildcards follow OpenSSL's strict rule.
   bool names(const std::string& host) const;
+  // The same, but with ZooKeeper's rules for wildcards and for an address as the common name.
+  bool names_as_zookeeper(const std::string& host) const;
   // One of its DNS names matches by Go's rule. Unlike OpenSSL, Go ignores a final dot of the host, and allows
   // a wildcard before a single label, or with underscores. An IP address never matches.
   bool names_as_go(const std::string& host) const;

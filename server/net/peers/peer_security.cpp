@@ -3,24 +3,20 @@
 #include <algorithm>
 #include <utility>
 
-#include "protocol/certs/java_trust.h"
-
 namespace paddock::net {
 namespace {
 
 bool names_one_of(const std::vector<PeerAddress>& addresses, const PeerProof& proof,
                   const PeerSecurityOptions& options) {
   return std::any_of(addresses.begin(), addresses.end(), [&](const PeerAddress& each) {
-    if (proof.names(each.host)) return true;
-    return options.accepts_go_names ? proof.names_as_go(each.host)
-                                    : certs::has_address_as_common_name(proof.certificate.get(), each.host);
+    if (!options.accepts_go_names) return proof.names_as_zookeeper(each.host);
+    return proof.names(each.host) || proof.names_as_go(each.host);
   });
 }
 
 bool names_own_address(const PeerProof& proof, const PeerSecurityOptions& options) {
   return proof.names_address() ||
-         (!options.accepts_go_names &&
-          certs::has_address_as_common_name(proof.certificate.get(), proof.address.to_string()));
+         (!options.accepts_go_names && proof.names_as_zookeeper(proof.address.to_string()));
 }
 
 std::string hosts_of(const std::vector<PeerAddress>& addresses) {

@@ -10,6 +10,7 @@
 
 #include "protocol/certs/context_keys.h"
 #include "tests/certs/certificates.h"
+#include "tests/certs/wildcard_cases.h"
 #include "tests/files/temporary_directory.h"
 
 using namespace paddock;
@@ -132,6 +133,17 @@ TEST_CASE("a server whose certificate names another host is refused, unless that
   World careless(files().by_name);
   careless.options.verify_host = false;
   CHECK(careless.say_hello() == "hello");
+}
+
+TEST_CASE("a server's wildcard covers the hosts that it covers in Apache ZooKeeper") {
+  for (const WildcardCase& each : kWildcardCases) {
+    CAPTURE(each.common_name, each.alternative_names, each.host);
+    World world(files().authority.issue({{"CN", each.common_name}}, each.alternative_names));
+    world.options.server_name = each.host;
+    CHECK_THAT(world.say_hello(), Catch::EndsWith(each.is_accepted ? "hello" : " mismatch"));
+  }
+  World stranger(files().stranger.issue({{"CN", "any"}}, "DNS:local*"));
+  CHECK_THAT(stranger.say_hello("localhost"), Catch::StartsWith(kOtherHost));
 }
 
 TEST_CASE("a server whose issuer is not trusted is refused, whoever it says it is") {

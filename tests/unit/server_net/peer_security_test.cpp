@@ -1,6 +1,7 @@
 #include "server/net/peers/peer_security.h"
 
 #include "peer_keys.h"
+#include "tests/certs/wildcard_cases.h"
 
 namespace paddock::net {
 namespace {
@@ -44,21 +45,21 @@ TEST_CASE("PeerSecurity: an id belongs to who has a certificate for one of its h
 TEST_CASE("PeerSecurity: with etcd's rules, names also match as in Go") {
   // The columns: the certificate's name, the host, Go's VerifyHostname(), and the default rules.
   const auto row = GENERATE(table<std::string, std::string, bool, bool>({
-      {"*.etcd", "etcd-0.etcd", true, false},
+      {"*.etcd", "etcd-0.etcd", true, true},
       {"*.ETCD", "Etcd-0.etcd.", true, false},
       {"*.etcd.ns", "etcd-0.etcd.ns.", true, false},
-      {"*.my_net.ns", "etcd_0.my_net.ns", true, false},
+      {"*.my_net.ns", "etcd_0.my_net.ns", true, true},
       {"a.etcd", "a.etcd.", true, false},
       {"a.etcd.", "a.etcd.", true, true},
       {"a.etcd.", "a.etcd", false, false},
       {"a.etcd", "a.etcd..", false, false},
-      {"*.etcd.", "a.etcd.", false, false},
+      {"*.etcd.", "a.etcd.", false, true},
       {"*.etcd", "etcd", false, false},
       {"*.etcd", "a.b.etcd", false, false},
       {"*.etcd", "a.etcd.ns", false, false},
-      {"*.etcd", "-a.etcd", false, false},
-      {"*", "etcd", false, false},
-      {"e*.etcd", "etcd-0.etcd", false, false},
+      {"*.etcd", "-a.etcd", false, true},
+      {"*", "etcd", false, true},
+      {"e*.etcd", "etcd-0.etcd", false, true},
       {"*.*.etcd", "a.b.etcd", false, false},
       {"*.0.0.9", "127.0.0.9", false, false},
   }));
@@ -71,6 +72,16 @@ TEST_CASE("PeerSecurity: with etcd's rules, names also match as in Go") {
     options.accepts_go_names = as_go;
     CHECK(secured(loop, options)->verify_dialled(hosts, proof(shown)).ok() ==
           (as_go ? std::get<2>(row) : std::get<3>(row)));
+  }
+}
+
+TEST_CASE("PeerSecurity: a wildcard covers the hosts that it covers in Apache ZooKeeper") {
+  for (const tests::WildcardCase& each : tests::kWildcardCases) {
+    CAPTURE(each.common_name, each.alternative_names, each.host);
+    const Issued shown = peer_keys().authority.issue({{"CN", each.common_name}}, each.alternative_names);
+    Loop loop;
+    const auto security = secured(loop, shows(peer_keys().here));
+    CHECK(security->verify_dialled({{each.host, 1}}, proof(shown, "10.9.8.7")).ok() == each.is_accepted);
   }
 }
 
