@@ -17,6 +17,15 @@ static_assert(jute::min_encoded_size<SessionTimeout>() == kSessionBytes);
 static_assert(jute::min_encoded_size<client::Acl>() == kLeastAclItem);
 static_assert(jute::min_encoded_size<client::StatPersisted>() == kStatBytes);
 
+// The stream may be intact, and come from a server with a higher limit.
+Fault exceeds_max_buffer(std::string_view what, int32_t limit) {
+  return make_fault(
+      "a snapshot has {}, but the limit is {} (jute.maxbuffer and its extra size); set jute.maxbuffer as "
+      "high "
+      "as on the server that made the snapshot, and restart this server",
+      what, limit);
+}
+
 }  // namespace
 
 size_t SnapshotScanner::size_of(Field field) {
@@ -144,7 +153,10 @@ Status SnapshotScanner::take_acl(const char* bytes) {
     if (Status took = take_buffer(count, "a text in an ACL"); !took.ok()) return took;
     acl_bytes_left_ -= static_cast<int64_t>(skip_);
   }
-  if (acl_bytes_left_ < 0) return fault(fmt::format("an ACL list of more than {} bytes", max_acl_bytes_));
+  if (acl_bytes_left_ < 0) {
+    const std::string what = fmt::format("an ACL list of more than {} bytes", max_acl_bytes_);
+    return max_acl_bytes_ == INT32_MAX ? fault(what) : exceeds_max_buffer(what, max_buffer_);
+  }
   if (next_ == Field::scheme_length) {
     expect(Field::id_length);
   } else {
@@ -198,9 +210,9 @@ Status SnapshotScanner::take_signature(const char* bytes) {
 
 // Skips a buffer whose length has just been read.
 Status SnapshotScanner::take_buffer(int32_t length, const char* what) {
-  if (length < -1 || length > max_buffer_) {
-    return fault(fmt::format("{} of {} bytes, the limit is {}", what, length, max_buffer_));
-  }
+  if (length < -1) return fault(fmt::format("{} of {} bytes", what, length));
+  if (length > max_buffer_)
+    return exceeds_max_buffer(fmt::format("{} of {} bytes", what, length), max_buffer_);
   skip_ = static_cast<uint64_t>(std::max(length, 0));
   return ok_status();
 }

@@ -180,7 +180,8 @@ TEST_CASE("the limit of a buffer is exact, and holds before its bytes have come"
   const std::string data(kLimit, 'x');
   CHECK(fault_of(stream_with_node({"/a", Buffer(data), 1, {}})) == "no fault");
   CHECK(fault_of(stream_with_node({"/a", Buffer(data), 1, {}}), kLimit - 1) ==
-        "a snapshot stream is malformed before offset 18: data of 4096 bytes, the limit is 4095");
+        "a snapshot has data of 4096 bytes, but the limit is 4095 (jute.maxbuffer and its extra size); set "
+        "jute.maxbuffer as high as on the server that made the snapshot, and restart this server");
   CHECK(fault_of(integers({0, 0, kLimit + 1})).find("a path of 4097 bytes") != std::string::npos);
   CHECK(fault_of(integers({0, 0, -2})).find("a path of -2 bytes") != std::string::npos);
   CHECK(fault_of(integers({0, 0, -1})).find("a node without a path") != std::string::npos);
@@ -203,6 +204,7 @@ TEST_CASE("an ACL list is held to the limit as a whole") {
   CHECK(fault_of(list_of(0)) == "no fault");
   CHECK(fault_of(list_of(1)) == "no fault");
   CHECK(fault_of(list_of(2)).find("an ACL list of more than 4096 bytes") != std::string::npos);
+  CHECK(fault_of(list_of(2)).find("jute.maxbuffer") != std::string::npos);
   CHECK(fault_of(integers({0, 1, 0, 1, INT32_MAX})).find("an ACL list of more than") != std::string::npos);
 }
 
