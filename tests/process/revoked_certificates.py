@@ -176,7 +176,7 @@ class OneServer(KeysCase):
         for encoding in ("utf-8-sig", "utf-16"):
             self.assertIn(shown, check(saved.encode(encoding))[1])
         for damaged in ("CN=web", "17", "17 web", "17 cn=web", "17 CN = web", "17 CN=web, O=a", "17 CN=web # leaked", "-1 CN=web", "1798797917000 CN=web",
-                        "# old\r17 CN=web", "\0\0\0"):
+                        "# old\r17 CN=web", "\0\0\0", "17 CN=web18 CN=shop", "17 CN=web;O=a"):
             code, output = check(f"1 CN=other\n{damaged}\n")
             self.assertEqual(code, 2, damaged)
             self.assertRegex(output, f"{FILE}.* 2.*copy it from another server")
@@ -193,6 +193,18 @@ class OneServer(KeysCase):
         (server.directory / FILE).unlink()
         server.wait_logged("event=revocation_list_loaded .* subjects=0")
         self.session("web")
+
+    def test_a_subject_as_openssl_prints_it_revokes_and_a_refusal_gives_the_spelling(self):
+        server = self.make_secure_server().start()
+        self.keys.issue("other", "/O=M\u00fcller=Meier/CN=other")
+        self.session("other")
+        subject = run("openssl", "x509", "-noout", "-subject", "-nameopt", "RFC2253", "-in", self.keys.store("other")).strip()
+        line = f"{self.begin_of('other') + 1} {subject.removeprefix('subject=')}\n"
+        put_list(server, line)
+        server.wait_logged(r"event=revocation_list_unusable .*line 1: .* unescaped = .* as \\+=")
+        put_list(server, line.replace("=Meier", "\\=Meier"))
+        server.wait_logged("event=revocation_list_loaded .* closed_connections=1")
+        self.assert_revoked(self.secure, self.keys.context("other"))
 
     def test_a_reload_adds_and_removes_a_super_user(self):
         server = self.make_secure_server().start()

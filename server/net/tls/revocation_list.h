@@ -3,7 +3,7 @@
 //   # a comment
 //   1798797917 CN=web
 //
-// A line has a Unix time in seconds and a subject, as subject_name() writes it. It revokes the certificates
+// A line has a Unix time in seconds and a subject, as parse_subject() reads it. It revokes the certificates
 // of that subject whose validity begins before that time, whoever issued them. The latest time of a subject
 // applies, so two files are merged by joining them.
 //

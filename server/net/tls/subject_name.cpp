@@ -87,11 +87,8 @@ std::string attribute(const X509_NAME_ENTRY* entry) {
   return text;
 }
 
-}  // namespace
-
 // The last one first; those of one set stay together, in their order.
-std::string subject_name(const X509* certificate) {
-  const X509_NAME* const name = X509_get_subject_name(certificate);
+std::string distinguished_name(const X509_NAME* name) {
   std::string text;
   std::string set;
   int set_number = -1;
@@ -105,6 +102,24 @@ std::string subject_name(const X509* certificate) {
     set += (set.empty() ? "" : "+") + attribute(entry);
   }
   return set + (text.empty() ? "" : ",") + text;
+}
+
+}  // namespace
+
+std::string subject_name(const X509* certificate) {
+  return distinguished_name(X509_get_subject_name(certificate));
+}
+
+std::string issuer_name(const X509* certificate) {
+  return distinguished_name(X509_get_issuer_name(certificate));
+}
+
+std::string_view attribute_keyword(int type) {
+  return keyword(type);
+}
+
+std::string escaped_attribute_value(std::string_view value) {
+  return escaped(value);
 }
 
 }  // namespace paddock::net
