@@ -30,7 +30,18 @@ bool ignores_revocations(const ServerReport& report) {
   return report.ports.list.empty() || std::ranges::any_of(report.ports.list, has_tls);
 }
 
+std::string when_it_expires(const ServerReport::ClientCertificate& certificate) {
+  const int64_t seconds = certificate.seconds_left;
+  return seconds < 0 ? "has expired" : "expires in " + duration_text(seconds * 1000);
+}
+
 }  // namespace
+
+std::string expiry_text(const ServerReport::ClientCertificate& certificate) {
+  const std::string& subject = certificate.subject;
+  return fmt::format("the certificate of {} {}", subject.empty() ? "a client" : subject,
+                     when_it_expires(certificate));
+}
 
 std::vector<Finding> access_findings(const ServerReport& report) {
   std::vector<Finding> findings;
@@ -39,6 +50,19 @@ std::vector<Finding> access_findings(const ServerReport& report) {
         Condition::revocations_unusable, "unusable revocation list",
         "cannot use its revocation list, and keeps the previous one: " + list->problem,
         "Correct the file, or copy it from another server. Until then, this server cannot start again."));
+  }
+  // It is only information, because some certificates are short-lived by design.
+  if (const auto& client = report.client_certificate;
+      client && client->seconds_left < kCertificateWarningSeconds) {
+    findings.push_back(
+        {Condition::client_certificate_expiry,
+         {},
+         Severity::info,
+         "a client's certificate " + when_it_expires(*client),
+         fmt::format("has a client whose certificate {}{}", when_it_expires(*client),
+                     client->subject.empty() ? "" : ": " + client->subject),
+         "Give that client a new certificate, because it cannot reconnect with an expired one. `paddock "
+         "session -a` shows an administrator all clients' certificates."});
   }
   if (const std::string& path = report.ports.hidden_services; !path.empty()) {
     findings.push_back(access_warning(

@@ -16,6 +16,7 @@
 #include "protocol/reports/link_findings.h"
 #include "protocol/reports/replica_comparison.h"
 #include "protocol/reports/server_findings.h"
+#include "protocol/reports/setting_findings.h"
 #include "protocol/reports/voters.h"
 
 namespace paddock::reports {
@@ -698,6 +699,11 @@ std::string_view name_of(Condition condition) {
                                                                   "certificate_expiry",
                                                                   "revocations_unusable",
                                                                   "revocations_differ",
+                                                                  "ca_round_differs",
+                                                                  "super_password_differs",
+                                                                  "administrators_differ",
+                                                                  "cas_differ",
+                                                                  "client_certificate_expiry",
                                                                   "isolation_differs",
                                                                   "readers_differ",
                                                                   "isolation_weakened",
@@ -785,6 +791,7 @@ std::vector<Finding> check_ensemble(const Reports& received, const std::optional
     check_loopback(reports[i], reports, out);
     for (const Finding& f : compare_revocations(reports[i], reports))
       out.add(f.what, f.severity, f.note, f.text, f.remedy);
+    compare_shared_settings(reports[i], reports, out);
     check_isolation(reports[i], reports, out);
     check_ignored_members(reports[i], reports, out);
     if (membership) check_votes(reports[i], *membership, out);

@@ -119,7 +119,10 @@ void parse_more(std::string_view text, ServerReport& report) {
   if (const auto seconds = parse_number(text_of(text, "Certificate seconds left: ")))
     report.certificate = {std::clamp(*seconds, -kMaxSeconds, kMaxSeconds),
                           text_of(text, "Certificate store: ")};
+  if (const auto seconds = parse_number(text_of(text, "Client certificate seconds left: ")))
+    report.client_certificate = {std::clamp(*seconds, -kMaxSeconds, kMaxSeconds), ""};
   report.ports = parse_ports(text);
+  report.settings = parse_shared_settings(text);
   if (const auto left = count_of(text, "Sequence numbers left: "))
     report.sequence = {*left, text_of(text, "Sequence node: ")};
   if (const auto reach = count_of(text, "History reach ms: "))
@@ -225,7 +228,10 @@ std::string more_of_srvr_text(const ServerReport& report) {
     line("Certificate seconds left", report.certificate->seconds_left);
     line("Certificate store", report.certificate->store);
   }
+  if (const auto& client = report.client_certificate)
+    line("Client certificate seconds left", client->seconds_left);
   text += ports_text(report.ports);
+  if (report.settings) text += shared_settings_text(*report.settings);
   if (report.sequence) {
     line("Sequence numbers left", report.sequence->numbers_left);
     line("Sequence node", report.sequence->node);

@@ -11,6 +11,7 @@
 #include "protocol/membership/leader_priority.h"
 #include "protocol/membership/membership.h"
 #include "protocol/reports/port_report.h"
+#include "protocol/reports/shared_settings.h"
 
 namespace paddock::reports {
 
@@ -24,6 +25,10 @@ struct ServerReport {
   struct Certificate {
     int64_t seconds_left = 0;  // negative: it has expired
     std::string store;         // "ssl.keyStore"
+  };
+  struct ClientCertificate {
+    int64_t seconds_left = 0;  // negative: it has expired
+    std::string subject{};     // not in the text, which anyone may read; empty: unknown
   };
   struct HungDisk {
     int64_t wait_ms = 0;  // of the oldest unfinished write or sync
@@ -133,7 +138,10 @@ struct ServerReport {
   std::optional<std::vector<int64_t>> learners;  // of a leader: the servers that are synchronized with it
   std::vector<int64_t> observers;                // those of them that observe
   std::optional<Certificate> certificate;        // the one that expires first
+  // Of the ZooKeeper clients with a session, the one that expires first.
+  std::optional<ClientCertificate> client_certificate;
   PortsReport ports;
+  std::optional<SharedSettings> settings;
   std::optional<History> history;
   std::optional<Scrub> scrub;
   std::optional<Sequence> sequence;  // the highest sequence counter, if it nears its end

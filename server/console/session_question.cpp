@@ -63,10 +63,14 @@ bool is_matched(const Connection& connection, const std::string& session, std::s
 Json session_json(const Connection& connection, const std::string& session, const Json& watches) {
   const zookeeper::ConnectionStatus& status = connection.status;
   const std::string_view remote = connection.remote;
+  Json certificate;
+  if (const auto& shown = connection.certificate)
+    certificate = {{"subject", shown->subject}, {"issuer", shown->issuer}, {"expires", shown->expires_ms}};
   return {{"session", session},
           {"address", std::string(remote.substr(remote.starts_with('/') ? 1 : 0))},
           {"user", status.user},
           {"secure", connection.secure},
+          {"certificate", std::move(certificate)},
           {"since", status.established_ms},
           {"timeout_ms", status.timeout_ms},
           {"ephemerals", connection.ephemerals},

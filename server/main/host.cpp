@@ -157,6 +157,7 @@ void Host::adjust(const Settings& wanted) {
   settings_.zookeeper.min_session_timeout_ms = wanted.zookeeper.min_session_timeout_ms;
   settings_.zookeeper.max_session_timeout_ms = wanted.zookeeper.max_session_timeout_ms;
   settings_.zookeeper.limits = wanted.zookeeper.limits;
+  settings_.zookeeper.access.super_subjects = wanted.zookeeper.access.super_subjects;
   settings_.zookeeper.access.reader_subjects = wanted.zookeeper.access.reader_subjects;
   memory_->set_limit(wanted.configured_memory_bytes);
   for (const auto& port : ports_) port->adjust(wanted);

@@ -59,9 +59,14 @@ class RunningEnsemble(JobCase):
             return f"paddock -s {name}:2281 -t 2 --cert web.pem ls / 2>&1 && echo admitted"
         self.wait_until(reads("zk1"), "admitted")
         self.check_writer()
-        self.follow(Job.REVOKE_WITH_OWN_CA)
+        for name in FIRST:  # a colleague's revocation, saved without a line end
+            self.hosts[name].run("printf '1 CN=earlier' >/etc/paddock/revoked-certificates")
+        append, try_old_key = Job.REVOKE_WITH_OWN_CA.blocks()
+        self.replay(append)
         for name in FIRST:
             self.wait_until(reads(name), "has revoked the client certificate")
+            self.assertIn("2 subjects", self.hosts[name].run("paddockd --check /etc/paddock/zoo.cfg", user="paddock"))
+        self.replay(try_old_key, code=None)
         self.assertEqual(self.check_writer(), [])
 
 

@@ -5,15 +5,19 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cmath>
 
 #include "client/shell/commands/pattern.h"
 #include "client/shell/commands/scrubbing.h"
 #include "client/shell/ensemble/replica_inspection.h"
+#include "client/shell/ensemble/session_users.h"
 #include "client/shell/ensemble/survey.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/shell.h"
+#include "protocol/reports/access_findings.h"
 #include "protocol/reports/links.h"
+#include "protocol/reports/setting_findings.h"
 #include "protocol/reports/voters.h"
 
 namespace paddock::client::shell {
@@ -86,6 +90,7 @@ Json document_of(size_t index, const Survey& survey, const std::vector<Finding>&
   if (report.leader_priority) row["leader_priority"] = *report.leader_priority;
   row["tolerated_failures"] = tolerance ? Json(tolerance->failures) : Json();
   row["links"] = links_from(index, survey);
+  row["not_checked"] = reports::unchecked_settings(report, survey.reports).parts;
   row["findings"] = Json::array();
   for (const Finding& finding : all) {
     if (finding.where && finding.where != index) continue;
@@ -112,6 +117,50 @@ void show_table(Shell& shell, const std::vector<ServerReport>& all, const std::v
     shell.out().raw(std::string(text) + '\n', {is_red.at(line++) ? "red" : ""});
 }
 
+// The server of the connected client whose certificate expires first; null if no client has one.
+const ServerReport* server_of_first_expiry(const std::vector<ServerReport>& all) {
+  const ServerReport* first = nullptr;
+  for (const ServerReport& report : all) {
+    const auto& client = report.client_certificate;
+    if (client && (first == nullptr || client->seconds_left < first->client_certificate->seconds_left))
+      first = &report;
+  }
+  return first;
+}
+
+bool expires_soon(const ServerReport& report) {
+  return report.client_certificate &&
+         report.client_certificate->seconds_left < reports::kCertificateWarningSeconds;
+}
+
+// A report names no client. Asking for the name takes a session, so it is done only for those that are shown.
+void name_expiring_clients(const Shell& shell, bool is_verbose, std::vector<ServerReport>& all) {
+  const ServerReport* const first = is_verbose ? server_of_first_expiry(all) : nullptr;
+  for (ServerReport& report : all) {
+    if (&report != first && !expires_soon(report)) continue;
+    const auto address = parse_connect_string(report.server);
+    if (!address || !report.is_serving() || !report.port_error.empty()) continue;
+    if (report.id && report.server == reports::name_without_address(*report.id)) continue;
+    const auto certificate = fetch_first_to_expire(shell, address->hosts.front());
+    if (!certificate) continue;
+    const auto now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
+    report.client_certificate = {certificate->expires_ms / 1000 - now, certificate->subject};
+  }
+}
+
+// What --verbose shows although it is no finding.
+void explain_clients_and_settings(Shell& shell, const std::vector<ServerReport>& all) {
+  if (const ServerReport* const first = server_of_first_expiry(all);
+      first != nullptr && !expires_soon(*first)) {
+    shell.complain(cell_text(fmt::format("{}: {}, the first among the connected clients", first->server,
+                                         reports::expiry_text(*first->client_certificate))));
+  }
+  for (const ServerReport& report : all) {
+    const std::string text = reports::unchecked_settings(report, all).text;
+    if (!text.empty()) shell.complain(fmt::format("{}: {}", report.server, text));
+  }
+}
+
 // On standard error, so that standard output stays one row for each server.
 void explain(Shell& shell, const std::vector<ServerReport>& all, const std::vector<Finding>& findings,
              const std::optional<reports::FaultTolerance>& tolerance, bool is_verbose) {
@@ -130,6 +179,7 @@ void explain(Shell& shell, const std::vector<ServerReport>& all, const std::vect
     shell.complain(fmt::format("{}: the change history reaches back {}", report.server,
                                reports::duration_text(report.history->reach_ms)));
   }
+  if (is_verbose) explain_clients_and_settings(shell, all);
 }
 
 // A wrong port or TLS setting looks like an ensemble that is down.
@@ -148,7 +198,10 @@ ExitCode health(Shell& shell, const Arguments& arguments) {
     return shell.wrong_usage("--admin-port needs a port from 1 to 65535");
 
   const ConnectionOptions& options = shell.options().connection;
-  const Survey survey = survey_ensemble(given->hosts, shell.options());
+  Survey survey = survey_ensemble(given->hosts, shell.options());
+  const bool is_verbose = arguments.has("--verbose");
+  if (is_verbose || shell.out().format() == Format::json)
+    name_expiring_clients(shell, is_verbose, survey.reports);
   std::vector<Finding> findings = reports::check_ensemble(survey.reports, survey.membership);
   const auto replicas =
       inspect_replicas(survey.reports, given->hosts, options, static_cast<uint16_t>(admin_port->value_or(0)));
@@ -162,7 +215,6 @@ ExitCode health(Shell& shell, const Arguments& arguments) {
       shell.out().row("", document_of(i, survey, findings, tolerance));
   } else {
     show_table(shell, survey.reports, findings);
-    const bool is_verbose = arguments.has("--verbose");
     if (is_verbose || ::isatty(STDOUT_FILENO) == 1)
       explain(shell, survey.reports, findings, tolerance, is_verbose);
   }

@@ -8,6 +8,7 @@
 #include "server/admin/service/etcd_overview.h"
 #include "server/admin/service/etcd_undo_requests.h"
 #include "server/admin/service/http_endpoints.h"
+#include "server/admin/session_reports.h"
 #include "server/system/clock.h"
 #include "server/system/version.h"
 #include "server/zookeeper/operators/operator_questions.h"
@@ -37,6 +38,8 @@ struct AdminService::Impl {
     if (etcd_undos && request.command == etcd_snapshot::kUndoCommand)
       return etcd_undos->take(request, caller);
     const auto target = admin::target_of(request.parameters);
+    if (target && request.command == "sessions")
+      return reply(admin::report_sessions(server, *target, caller, ConnectionId{request.ticket.client}));
     if (target && admin::needs_all_servers(request.command, *target))
       return ask_all_servers(queries, server, request.command, *target, caller, reply);
     reply(admin::report_for_operator(server, request.command, request.parameters, caller));

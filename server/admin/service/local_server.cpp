@@ -10,8 +10,10 @@
 #include "protocol/client/keeper.h"
 #include "protocol/membership/member_directory.h"
 #include "server/admin/service/etcd_key_access.h"
+#include "server/config/settings/shared_checksums.h"
 #include "server/logging/logger.h"
 #include "server/net/address_watch.h"
+#include "server/net/tls/certificate_registry.h"
 #include "server/system/clock.h"
 #include "server/system/version.h"
 #include "server/zookeeper/operators/operator_rights.h"
@@ -145,6 +147,9 @@ reports::ServerReport LocalServer::report() const {
     report.hung_disk = {wait.ms, is_log_disk ? "dataLogDir" : "dataDir"};
   }
   report.ports = ports_.report();
+  report.settings = shared_settings(parts_.settings, net::loaded_certificates());
+  if (const auto expiry = parts_.clients.first_certificate_expiry())
+    report.client_certificate = {*expiry - time.wall.ms / 1000, ""};
   if (parts_.peers != nullptr) parts_.peers->describe_links(report.ports);
   report.scrub = scrub_.report(time.wall);
   if (const auto& certificates = report.ports.certificates; !certificates.empty())
@@ -238,6 +243,8 @@ std::vector<LocalServer::Connection> LocalServer::connections() const {
     connection.remote = std::move(info.remote);
     connection.interest = info.interest;
     connection.secure = info.secure;
+    if (const auto& shown = info.certificate)
+      connection.certificate = {shown->subject, shown->issuer, shown->not_after * 1000};
     const auto known = by_id.find(info.id);
     if (known != by_id.end()) connection.status = std::move(known->second);
     if (info.id == word_connection_) connection.status.received = 1;  // the word itself

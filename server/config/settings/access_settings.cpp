@@ -4,7 +4,6 @@
 
 #include "protocol/base/text.h"
 #include "protocol/gssapi/acceptor.h"
-#include "server/config/session_secrets.h"
 #include "server/config/settings/logins.h"
 
 namespace paddock {
@@ -129,18 +128,22 @@ Result<zookeeper::AccessOptions> access_options(const config::Config& config, bo
   return options;
 }
 
-Result<std::shared_ptr<const zookeeper::SessionPasswords>> session_passwords(const config::Config& config) {
-  using Passwords = std::shared_ptr<const zookeeper::SessionPasswords>;
+Result<config::SessionSecrets> session_secrets(const config::Config& config) {
   const auto file = config.property("sessionSecretFile");
-  if (!file) return Passwords(std::make_shared<zookeeper::ZooKeeperPasswords>());
+  if (!file) return config::SessionSecrets();
   auto secrets = config::load_session_secrets(*file);
   if (!secrets) return make_fault("sessionSecretFile: {}", secrets.fault().message);
+  return secrets;
+}
+
+std::shared_ptr<const zookeeper::SessionPasswords> session_passwords(const config::SessionSecrets& secrets) {
+  if (secrets.secrets.empty()) return std::make_shared<zookeeper::ZooKeeperPasswords>();
   using Word = config::SessionSecrets::ZooKeeper;
   using Computed = zookeeper::SecretPasswords::Computed;
-  const Computed computed = secrets->zookeeper == Word::nowhere  ? Computed::refused
-                            : secrets->zookeeper == Word::behind ? Computed::accepted
-                                                                 : Computed::made;
-  return Passwords(std::make_shared<zookeeper::SecretPasswords>(std::move(secrets->secrets), computed));
+  const Computed computed = secrets.zookeeper == Word::nowhere  ? Computed::refused
+                            : secrets.zookeeper == Word::behind ? Computed::accepted
+                                                                : Computed::made;
+  return std::make_shared<zookeeper::SecretPasswords>(secrets.secrets, computed);
 }
 
 }  // namespace paddock

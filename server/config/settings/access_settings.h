@@ -7,6 +7,7 @@
 
 #include "protocol/base/result.h"
 #include "server/config/config.h"
+#include "server/config/session_secrets.h"
 #include "server/zookeeper/api/options.h"
 #include "server/zookeeper/api/session_passwords.h"
 
@@ -20,7 +21,9 @@ bool has_sasl_provider(const config::Config& config);
 Result<zookeeper::AccessOptions> access_options(const config::Config& config, bool tls,
                                                 std::vector<std::string>& ignored);
 
-// ZooKeeper's, or those of sessionSecretFile.
-Result<std::shared_ptr<const zookeeper::SessionPasswords>> session_passwords(const config::Config& config);
+// Those of sessionSecretFile; none without that key.
+Result<config::SessionSecrets> session_secrets(const config::Config& config);
+// ZooKeeper's if there are no secrets.
+std::shared_ptr<const zookeeper::SessionPasswords> session_passwords(const config::SessionSecrets& secrets);
 
 }  // namespace paddock

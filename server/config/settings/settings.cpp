@@ -16,6 +16,7 @@
 #include "server/config/settings/port_conflicts.h"
 #include "server/config/settings/priority_settings.h"
 #include "server/config/settings/security_checks.h"
+#include "server/config/settings/shared_checksums.h"
 #include "server/config/settings/shown_settings.h"
 #include "server/config/settings/tls_settings.h"
 #include "server/store/directory/survey.h"
@@ -368,9 +369,10 @@ Result<Settings> settings_of(const config::Config& config) {
   auto access = access_options(config, speaks_tls(config), settings.ignored);
   if (!access) return access.fault();
   settings.zookeeper.access = std::move(*access);
-  auto passwords = session_passwords(config);
-  if (!passwords) return passwords.fault();
-  settings.zookeeper.passwords = std::move(*passwords);
+  const auto secrets = session_secrets(config);
+  if (!secrets) return secrets.fault();
+  settings.zookeeper.passwords = session_passwords(*secrets);
+  settings.super_password = super_password_checksums(settings.znode, secrets->secrets);
   if (speaks_tls(config)) {
     auto tls = tls_options(config, kClientTls);
     if (!tls) return tls.fault();

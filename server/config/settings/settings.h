@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "protocol/base/result.h"
+#include "protocol/reports/shared_settings.h"
 #include "server/config/config.h"
 #include "server/config/settings/admin_settings.h"
 #include "server/config/settings/etcd_settings.h"
@@ -79,6 +80,7 @@ struct Settings {
   int64_t configured_memory_bytes = INT64_MAX;
   // jute.maxbuffer is higher than an Apache ZooKeeper server with the same configuration would have it.
   bool exceeds_apache_buffer = false;
+  reports::SuperPasswordChecksums super_password;
 };
 
 std::vector<net::PeerAddress> peer_addresses(const std::vector<zab::Address>& addresses);

@@ -1,11 +1,15 @@
 // The clients that are connected to this server.
 import {ask} from './api.js';
-import {age, command, complaint, count, decimal, h, refresh, shown, table} from './dom.js';
+import {age, command, complaint, count, decimal, h, moment, refresh, shown, table} from './dom.js';
 import {link} from './route.js';
 
 const ORDERS = {requests: 'most requests', waiting: 'most outstanding', ephemerals: 'most ephemerals', age: 'oldest'};
 const COLUMNS = [{name: 'Address'}, {name: 'User'}, {name: 'Session'}, {name: 'Age', number: true}, {name: 'Requests/s', number: true},
                  {name: 'Latency', number: true}, {name: 'Outstanding', number: true}, {name: 'Ephemerals', number: true}, {name: 'Watches', number: true}];
+
+const CERTIFICATE_COLUMNS = [{name: 'Certificate issuer'}, {name: 'Certificate expires'}];
+
+const certificateCells = (certificate) => (certificate ? [shown(certificate.issuer), moment(certificate.expires)] : ['–', '–']);
 
 export function sessions(view, route) {
   const query = Object.fromEntries(route.query);
@@ -28,11 +32,14 @@ export function sessions(view, route) {
     const now = performance.now(), seconds = (now - asked) / 1000;
     const rate = ({session, requests, since}) => (before.has(session) ? Math.max(0, requests - before.get(session)) / seconds
                                                                        : requests / Math.max(1, (Date.now() - since) / 1000));
+    const hasCertificates = answer.sessions.some((one) => one.certificate);
+    const columns = hasCertificates ? [...COLUMNS, ...CERTIFICATE_COLUMNS] : COLUMNS;
     const rows = answer.sessions.map((one) => [shown(one.address), one.user ? shown(one.user) : '–', h('span', {class: 'mono'}, shown(one.session)),
-      age(Date.now() - one.since), decimal(rate(one)), decimal(one.average_ms, 'ms'), count(one.waiting), count(one.ephemerals), count(one.watches)]);
+      age(Date.now() - one.since), decimal(rate(one)), decimal(one.average_ms, 'ms'), count(one.waiting), count(one.ephemerals), count(one.watches),
+      ...(hasCertificates ? certificateCells(one.certificate) : [])]);
     before = new Map(answer.sessions.map(({session, requests}) => [session, requests]));
     asked = now;
-    list.replaceChildren(rows.length ? table(`${count(answer.matched)} sessions`, COLUMNS, rows, {class: 'list'}) : h('p', {class: 'soft'}, 'No sessions.'),
+    list.replaceChildren(rows.length ? table(`${count(answer.matched)} sessions`, columns, rows, {class: 'list'}) : h('p', {class: 'soft'}, 'No sessions.'),
       ...[rows.length < answer.matched && h('p', {class: 'soft'}, `These are the first ${rows.length}.`),
           !answer.administrator && h('p', {class: 'soft'}, 'Only administrators see session ids, because an id helps to hijack a session.')].filter(Boolean));
   }

@@ -615,6 +615,17 @@ std::vector<ConnectionInfo> ClientServer::connections() const {
   return list;
 }
 
+std::optional<int64_t> ClientServer::first_certificate_expiry() const {
+  if (!impl_->options().tls) return std::nullopt;
+  std::optional<int64_t> first;
+  for (const auto& [id, connection] : impl_->connections_) {
+    const ClientCertificate* const shown = connection->certificate();
+    if (shown != nullptr && connection->has_session())
+      first = std::min(first.value_or(shown->not_after), shown->not_after);
+  }
+  return first;
+}
+
 size_t ClientServer::size() const {
   return impl_->connections_.size();
 }

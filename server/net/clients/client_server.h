@@ -133,12 +133,19 @@ class ClientHandler {
   virtual void on_batch_end() = 0;
 };
 
+struct ClientCertificate {
+  std::string subject;
+  std::string issuer;
+  int64_t not_after = 0;  // Unix time
+};
+
 struct ConnectionInfo {
   ConnectionId id;
   std::string remote;  // "/127.0.0.1:51234"
   int interest = 1;    // 1 read, 4 write, 5 both, 0 none
   size_t output_bytes = 0;
   bool secure = false;  // it speaks TLS
+  std::shared_ptr<const ClientCertificate> certificate{};  // null: the client has shown none
 };
 
 // Since the start.
@@ -216,6 +223,8 @@ class ClientServer {
   // Looks again at connections whose handler throttled them, or awaited a service. Cheap if there are none.
   void resume_throttled();
   std::vector<ConnectionInfo> connections() const;
+  // The earliest ClientCertificate::not_after of the connections that have a session.
+  std::optional<int64_t> first_certificate_expiry() const;
   size_t size() const;
   // Output that no socket has taken yet, of all connections. Until stop_accepting() it leaves out a few
   // kilobytes per connection that are on their way to an I/O thread.

@@ -9,6 +9,7 @@
 #include "protocol/client/ping_scan.h"
 #include "protocol/jute/endian.h"
 #include "server/net/clients/frame_limit.h"
+#include "server/net/tls/certificate_ends.h"
 #include "server/net/tls/subject_name.h"
 
 namespace paddock::net {
@@ -116,8 +117,12 @@ void Connection::verified(Result<DetachedStream> stream) {
   const TlsSession& tls = *socket_.stream().tls();
   owner_.handshake_done(*this, tls.is_resumed());
   phase_ = Phase::silent;
-  if (const certs::CertificatePtr certificate = tls.peer_certificate())
-    owner_.handler().on_certificate(id_, subject_name(certificate.get()));
+  if (const certs::CertificatePtr certificate = tls.peer_certificate()) {
+    certificate_ = std::make_shared<const ClientCertificate>(
+        ClientCertificate{subject_name(certificate.get()), issuer_name(certificate.get()),
+                          unix_time_of(X509_get0_notAfter(certificate.get()))});
+    owner_.handler().on_certificate(id_, certificate_->subject);
+  }
   arm_read();
 }
 
@@ -544,8 +549,9 @@ ConnectionInfo Connection::info() const {
   // Who waits for a turn is about to be read.
   const bool reads = phase_ == Phase::established && !(parked_ && must_wait());
   const bool writes = phase_ != Phase::closing && output_bytes() > 0;
-  return ConnectionInfo{id_, remote_, (reads ? 1 : 0) + (writes ? 4 : 0), output_bytes(),
-                        language_ == Language::tls};
+  return ConnectionInfo{
+      id_,         remote_, (reads ? 1 : 0) + (writes ? 4 : 0), output_bytes(), language_ == Language::tls,
+      certificate_};
 }
 
 }  // namespace paddock::net

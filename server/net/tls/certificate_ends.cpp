@@ -1,9 +1,12 @@
 #include "server/net/tls/certificate_ends.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/asn1.h>
+#include <openssl/evp.h>
 
 #include <algorithm>
+#include <array>
 #include <ctime>
 
 #include "protocol/certs/key_choice.h"
@@ -33,6 +36,13 @@ void for_each_certificate(SSL_CTX* context, const TlsOptions& options, Visit&& v
   }
 }
 
+std::string fingerprint_of(const X509* certificate) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
+  unsigned int size = 0;
+  if (X509_digest(certificate, EVP_sha256(), hash.data(), &size) != 1) return {};
+  return fmt::format("{:02x}", fmt::join(hash.begin(), hash.begin() + size, ""));
+}
+
 void remark_on(X509* certificate, const std::string& place, std::vector<std::string>& remarks) {
   const ASN1_TIME* const end = X509_get0_notAfter(certificate);
   int days = 0;
@@ -49,6 +59,11 @@ void remark_on(X509* certificate, const std::string& place, std::vector<std::str
 
 }  // namespace
 
+int64_t unix_time_of(const ASN1_TIME* time) {
+  std::tm fields{};
+  return ASN1_TIME_to_tm(time, &fields) == 1 ? ::timegm(&fields) : 0;
+}
+
 std::vector<CertificateEnd> certificate_ends(SSL_CTX* context, const TlsOptions& options) {
   std::vector<CertificateEnd> ends;
   for_each_certificate(context, options, [&](X509* certificate, const std::string& store) {
@@ -56,11 +71,15 @@ std::vector<CertificateEnd> certificate_ends(SSL_CTX* context, const TlsOptions&
     int seconds = 0;
     if (ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(certificate)) != 1) return;
     CertificateEnd end{options.prefix + store, subject_name(certificate), int64_t{days} * 86400 + seconds};
+    end.issuer = issuer_name(certificate);
+    end.not_before = unix_time_of(X509_get0_notBefore(certificate));
+    end.fingerprints = {fingerprint_of(certificate)};
     const auto known = std::ranges::find_if(ends, [&end](const CertificateEnd& other) {
       return other.setting == end.setting && other.subject == end.subject;
     });
     if (known == ends.end()) return ends.push_back(std::move(end));
     known->seconds = std::max(known->seconds, end.seconds);
+    known->fingerprints.merge(end.fingerprints);
   });
   return ends;
 }

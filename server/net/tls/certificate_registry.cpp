@@ -39,20 +39,20 @@ auto with_certificate_entries(Use use) {
 
 std::vector<CertificateEnd> loaded_certificates() {
   // Two ports may use one store, and reload it at different times. The older certificate counts.
-  std::map<std::pair<std::string, std::string>, int64_t> seconds_left;
+  std::map<std::pair<std::string, std::string>, CertificateEnd> oldest;
   const int64_t now = std::time(nullptr);
   with_certificate_entries([&](const CertificateEntries& entries) {
     for (const auto& [owner, entry] : entries) {
-      for (const CertificateEnd& end : entry.ends) {
-        const int64_t left = end.seconds - (now - entry.measured_at);
-        int64_t& least = seconds_left.try_emplace({end.setting, end.subject}, left).first->second;
-        least = std::min(least, left);
+      for (CertificateEnd end : entry.ends) {
+        end.seconds -= now - entry.measured_at;
+        CertificateEnd& known = oldest.try_emplace({end.setting, end.subject}, end).first->second;
+        if (end.seconds < known.seconds) known = std::move(end);
       }
     }
   });
   std::vector<CertificateEnd> all;
-  all.reserve(seconds_left.size());
-  for (const auto& [name, left] : seconds_left) all.push_back({name.first, name.second, left});
+  all.reserve(oldest.size());
+  for (auto& [name, end] : oldest) all.push_back(std::move(end));
   return all;
 }
 

@@ -27,6 +27,7 @@ inline constexpr auto kServerCommands = std::to_array<ServerCommand>({
     {"events", ServerCommand::Audience::readers},
     {"limits", ServerCommand::Audience::readers},
     {"scrub_status", ServerCommand::Audience::readers},
+    {"sessions", ServerCommand::Audience::readers},
     {"slow_requests", ServerCommand::Audience::readers},
     {"top", ServerCommand::Audience::readers},
     {"add_limit"},

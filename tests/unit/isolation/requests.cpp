@@ -106,7 +106,8 @@ const std::map<std::string, bool>& Requests::server_commands() {
   static const std::map<std::string, bool> commands = {
       {"status", true},        {"top", true},          {"slow_requests", true}, {"events", true},
       {"limits", true},        {"scrub_status", true}, {"scrub", false},        {"add_limit", false},
-      {"remove_limit", false}, {"etcd_import", false}, {"etcd_undo", false},    {"unknown", false}};
+      {"remove_limit", false}, {"etcd_import", false}, {"etcd_undo", false},    {"unknown", false},
+      {"sessions", true}};
   return commands;
 }
 

@@ -1,0 +1,27 @@
+// Compares the servers' SharedSettings. Pure.
+//
+// A finding concerns the server that is probably wrong: the one with the earlier round of `--new-ca` or the
+// lower limit, and otherwise the minority. In a tie, both sides get one.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "protocol/reports/server_findings.h"
+
+namespace paddock::reports {
+
+// `report` is one of `all`.
+void compare_shared_settings(const ServerReport& report, const std::vector<ServerReport>& all,
+                             const ServerFindings& out);
+
+struct UncheckedSettings {
+  std::vector<std::string> parts;  // "ca_round", "super_password", "administrators", "max_buffer"
+  std::string text;                // a sentence with the cause and the remedy; empty without parts
+};
+
+// What compare_shared_settings() could not compare for a server that has responded. That is no finding,
+// because it is normal in a mixed ensemble, and in one without a session secret.
+UncheckedSettings unchecked_settings(const ServerReport& report, const std::vector<ServerReport>& all);
+
+}  // namespace paddock::reports
