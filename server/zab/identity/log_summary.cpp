@@ -51,8 +51,11 @@ bool continued_without(const LogSummary& other, const LogSummary& log) {
   const auto& marks = other.lineage.marks;
   const auto next =
       std::ranges::find_if(marks, [&](const EpochMark& mark) { return mark.epoch > log.committed.epoch(); });
-  const bool is_established =
-      next != marks.end() && (is_proven(*next, other) || next->epoch <= other.established_epoch);
+  if (next == marks.end()) return false;
+  // An interrupted forced recovery leaves transactions after `previous_zxid`. They precede that epoch too.
+  if (next->token != 0 && std::ranges::find(log.lineage.marks, *next) != log.lineage.marks.end())
+    return false;
+  const bool is_established = is_proven(*next, other) || next->epoch <= other.established_epoch;
   return is_established && next->previous_zxid != EpochMark::kUnknown && next->previous_zxid < log.committed;
 }
 

@@ -136,6 +136,13 @@ TEST_CASE("a history that went on without what is committed is another one") {
   }
 }
 
+TEST_CASE("the transactions of an interrupted forced recovery belong to the cluster that it began") {
+  const std::vector<EpochMark> marks = {{2, 20, Zxid::of(1, 9)}, {2002, 70, Zxid::of(2, 25)}};
+  const LogSummary survivor = account(Zxid::of(2002, 1), marks);
+  CHECK_FALSE(are_different_clusters(account(Zxid::of(1002, 1), marks), survivor));
+  CHECK(are_different_clusters(account(Zxid::of(2, 26), {marks.front()}), survivor));
+}
+
 TEST_CASE("a checkpoint at the start of an epoch does not prove that epoch") {
   LogSummary abandoned = account(Zxid::of(1, 0), {{1, 10, Zxid{}}});
   LogSummary cluster = account(Zxid::of(2, 5), {{2, 20, Zxid{}}});
