@@ -54,6 +54,7 @@ Status LogFiles::open_parts(Found& found) {
   if (!base.ok()) return base.fault();
   found.base = *base;
   if (Status done = store::remove_other_bases(*env_, kDirectories, *base); !done.ok()) return done;
+  if (Status done = store::rewrite_small_files(*env_, directory); !done.ok()) return done;
   const auto epochs = store::read_epochs(*env_, directory);
   if (!epochs.ok()) return epochs.fault();
   if (*epochs) {

@@ -349,7 +349,7 @@ void Rules::packet_sent(Server& server, LinkId link, ServerId peer, const quorum
     if (!sync.nameless) check_promise(server, sync, peer, packet);
     if (sync.nameless && type == PacketType::ack_epoch) mandates_.supports(server.id(), peer, sync.epoch, all_servers());
   } else if (type == PacketType::up_to_date && readmissions_.has_asked(server.id(), link) &&
-             server.replica()->engine().status().phase() == zab::Phase::synchronization) {
+             is_unestablished(server)) {
     if (mandates_.is_bootstrap(server.id(), server.replica()->engine().status().epochs().accepted)) return;
     world_.coverage.insert("an empty voter completes the quorum of discovery");
     return readmissions_.readmits_early(server.id(), link, all_servers());
@@ -370,6 +370,14 @@ void Rules::packet_sent(Server& server, LinkId link, ServerId peer, const quorum
             "s{} forwards one of Keeper's writes to a Java server", server.id().value);
   }
   if (type == PacketType::up_to_date) readmissions_.readmits(server.id(), link, peer);
+}
+
+// A leader may have resigned in the batch whose packets it is sending.
+bool Rules::is_unestablished(Server& leader) {
+  const zab::Phase phase = leader.replica()->engine().status().phase();
+  const Seat& seat = seats_[leader.id()];
+  return phase == zab::Phase::synchronization ||
+         (phase == zab::Phase::election && seat.led_epoch != seat.offered_epoch);
 }
 
 void Rules::check_promise(Server& server, Sync& sync, ServerId peer, const quorum::QuorumPacket& packet) {

@@ -105,6 +105,7 @@ class Rules final : public Observer {
   bool leads(Server& server) const;
   PromiseChecker promises(const Server& server) const;
   void check_leader(Server& server, quorum::PacketType type, Zxid zxid);
+  bool is_unestablished(Server& leader);
   void check_promise(Server& server, Sync& sync, ServerId peer, const quorum::QuorumPacket& packet);
   void check_ack(Server& server, Sync& sync, Zxid zxid);
   void check_commits_kept(Server& server, const store::LogWork& work);

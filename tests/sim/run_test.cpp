@@ -102,6 +102,15 @@ TEST_CASE("five voters finish a bootstrap that only three of them have entered")
     CHECK_FALSE(run({.seed = 9127563, .outages = true, .variation = variation}).violation);
 }
 
+TEST_CASE("a bootstrap with an Apache voter survives the crash of its first leader") {
+  for (const uint64_t seed : {3276U, 4383U, 22715U})
+    CHECK_FALSE(run({.seed = seed, .outages = true}).violation);
+}
+
+TEST_CASE("a leader may stop in the batch in which it sends an empty voter into its first epoch") {
+  CHECK_FALSE(run({.seed = 5377, .outages = true}).violation);
+}
+
 TEST_CASE("each mode gives the same hash twice") {
   for (const Mode& mode : all_modes()) {
     RunOptions options{.seed = 4};

@@ -23,6 +23,18 @@ bool PeerLogs::predates_config(const LogSummary& log) const {
   return version.counter() != 0 && voters && !voters->members.empty() && voters->version < version.value;
 }
 
+// If a Paddock leader's bootstrap is interrupted, the empty voters have no promise that would let them vote
+// beside an Apache server that has entered its epoch. That server does not report whether the epoch was used,
+// but the leader does. An epoch without a token had an Apache leader.
+bool PeerLogs::is_reported_unused(int64_t epoch) const {
+  const auto has_entered_it = [&](ServerId id, const LogSummary& log) {
+    const std::vector<EpochMark>& marks = log.lineage.marks;
+    return configs_.is_voter(id) && log.counts_empty_voters && has_data(id) && log.is_unused() &&
+           log.position.epoch >= epoch && !marks.empty() && marks.back().token != 0;
+  };
+  return !reporters(has_entered_it).empty();
+}
+
 // One of the voters with data is older, and none can have served together with this server.
 bool PeerLogs::takes_itself_for_new(const std::set<ServerId>& holders) const {
   if (std::ranges::none_of(holders, [this](ServerId id) { return is_older(id); })) return false;

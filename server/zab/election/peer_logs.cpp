@@ -38,14 +38,6 @@ bool shows_data(ServerId, const LogSummary& log) {
   return log.position != Position{} || !log.lineage.marks.empty();
 }
 
-// An epoch without a transaction may be left from an interrupted bootstrap. But an Apache server that has a
-// leader repeats its vote of the election, whatever has been written since.
-bool shows_writes(const ReceivedVote& received) {
-  if (received.log) return received.log->position.zxid != Zxid{};
-  const Vote& vote = received.ballot.vote;
-  return vote.zxid > Zxid{} || (!received.ballot.looking() && vote.peer_epoch > 0);
-}
-
 // `own` has taken part in a bootstrap without all voters, and has no transaction. Its promises there say
 // nothing about what it acknowledged to the cluster of `holder`, before it lost its disk.
 bool has_bootstrapped_beside(const LocalSummary& own, const LogSummary& holder) {
@@ -114,6 +106,16 @@ void PeerLogs::outdate_reports() {
 
 void PeerLogs::take_rejection(ServerId from, const std::string& expected_address) {
   if (configs_.is_voter(from)) peers_[from].rejected_address = expected_address;
+}
+
+// An epoch without a transaction may be left from an interrupted bootstrap. But an Apache server that has a
+// leader repeats its vote of the election, whatever has been written since.
+bool PeerLogs::shows_writes(const ReceivedVote& received) const {
+  if (received.log) return received.log->position.zxid != Zxid{};
+  const Vote& vote = received.ballot.vote;
+  if (vote.zxid > Zxid{}) return true;
+  if (received.ballot.looking() || vote.peer_epoch <= 0) return false;
+  return vote.leader == self_ || !is_reported_unused(vote.peer_epoch);
 }
 
 void PeerLogs::look_for_data(ServerId from, const ReceivedVote& vote, const std::string& config) {
@@ -188,7 +190,8 @@ bool PeerLogs::nobody_has_written() const {
   return std::ranges::all_of(voters_not_reporting(State::empty), [this](ServerId id) {
     if (!has_data(id)) return false;
     const LogSummary& log = *peers_.of(id).log;
-    const bool is_trusted = !log.lineage.empty() || (own_.has_promises && !configs_.may_lead(id));
+    const bool is_trusted = !log.lineage.empty() || is_reported_unused(log.position.epoch) ||
+                            (own_.has_promises && !configs_.may_lead(id));
     return is_trusted && log.is_unused();
   });
 }

@@ -21,8 +21,7 @@
 //    reports that. Only the former remembers it, so that servers can be wiped one at a time (rule "first
 //    history"). The host stores it, and returns it in store::Recovered.
 // 8. Under Apache ZooKeeper, or Paddock up to 0.6.0, an empty server must guess from the reports whether it
-// is
-//    new. older_candidates.cpp has these exceptions to rules 1 and 2.
+//    is new. older_candidates.cpp has these exceptions to rules 1 and 2.
 #pragma once
 
 #include <functional>
@@ -112,6 +111,7 @@ class PeerLogs {
     return peers_.of(server).log && !peers_.of(server).may_be_old;
   }
   void outdate_reports();
+  bool shows_writes(const ReceivedVote& received) const;
   bool may_have_served(const LogSummary& log, ServerId holder, ServerId server) const;
   std::set<ServerId> witnesses_of_data() const;
   bool nobody_has_written() const;
@@ -126,6 +126,7 @@ class PeerLogs {
   WaitReason wait_reason_with_data() const;
   // Rule 8
   bool predates_config(const LogSummary& log) const;
+  bool is_reported_unused(int64_t epoch) const;
   bool takes_itself_for_new(const std::set<ServerId>& holders) const;
   bool distrusts_result() const;
 
