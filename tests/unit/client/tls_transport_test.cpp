@@ -8,6 +8,7 @@
 #include <catch2/catch.hpp>
 #include <csignal>
 
+#include "client/tls_server_name.h"
 #include "protocol/certs/context_keys.h"
 #include "tests/certs/certificates.h"
 #include "tests/certs/wildcard_cases.h"
@@ -100,7 +101,7 @@ struct World {
   std::string say_hello(const std::string& host = "127.0.0.1") {
     const auto make = make_tls_transport(options);
     if (!make) return make.fault().message;
-    const auto transport = (*make)(io.get_executor());
+    const auto transport = with_server_name(*make, server_name)(io.get_executor());
     std::string heard;
     Transport::Listener listener;
     listener.opened = [&] { transport->send("hello"); };
@@ -116,6 +117,7 @@ struct World {
   boost::asio::io_context io;
   Echo echo;
   TlsOptions options;
+  std::string server_name;  // empty: the host
 };
 
 constexpr const char* kOtherHost = "failed: its certificate is refused: ";
@@ -136,10 +138,10 @@ TEST_CASE("a server whose certificate names another host is refused, unless that
 }
 
 TEST_CASE("a server's wildcard covers the hosts that it covers in Apache ZooKeeper") {
-  for (const WildcardCase& each : kWildcardCases) {
+  for (const tests::WildcardCase& each : tests::kWildcardCases) {
     CAPTURE(each.common_name, each.alternative_names, each.host);
     World world(files().authority.issue({{"CN", each.common_name}}, each.alternative_names));
-    world.options.server_name = each.host;
+    world.server_name = each.host;
     CHECK_THAT(world.say_hello(), Catch::EndsWith(each.is_accepted ? "hello" : " mismatch"));
   }
   World stranger(files().stranger.issue({{"CN", "any"}}, "DNS:local*"));
