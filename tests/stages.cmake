@@ -28,13 +28,13 @@ paddock_stage(long
   # Other programs as the reference
   apache_settings tls_trust tls_differential_short interop_session_timeouts interop_together_3.10.0 interop_fetch_3.10.0
   # Access control
-  revoked_certificates isolated_servers manual_isolation isolation_mutants_apply
+  revoked_certificates shared_settings isolated_servers manual_isolation isolation_mutants_apply
   # etcd's and Consul's APIs
   etcd_members etcd_replaced_members etcd_memory etcd_differential_grpc etcd_linearizable_killed
   agent_locks agent_stale_reads agent_dead_hosts agent_dead_servers agent_healthy_hosts
   # The libraries, the shell and the manual's procedures
   restored_locks followed_failover guarded_token facade_elections facade_random facade_restarts install
-  python_frameworks python_sessions python_interoperation python_api_apache python_exits python_restarts
+  python_frameworks python_sessions python_interoperation python_api_apache python_exits python_restarts python_bursts python_services
   shell_exports shell_tree_faults shell_tree_outcomes shell_random_mirrors shell_options shell_waiting manual_revocation manual_site manual_jobs)
 
 paddock_stage(asan asan_use_after_return sanitized_*)

@@ -73,6 +73,10 @@ client::ClientOptions client_options(const ConnectOptions& given, const TlsHint&
   if (given.private_nodes) {
     options.default_acl = {client::creator_acl()};
     recipes::share_lock_parents(options);
+    options.acl_provider = [&backend, for_locks = options.acl_provider](const std::string& path) {
+      const std::vector<client::OwnedAcl> published = backend.published_paths().acl_for(path);
+      return published.empty() ? for_locks(path) : published;
+    };
   }
   return options;
 }
@@ -156,7 +160,6 @@ void Backend::update_status(client::ConnectionState state) {
   using State = ConnectionStatus::State;
   const client::ClientPtr& client = zk_.client();
   const std::scoped_lock guard(lock_);
-  ++status_changes_;
   if (state == client::ConnectionState::connected) {
     status_ = {State::connected, client->session_id().value, client::to_string(client->server())};
   } else if (state == client::ConnectionState::suspended) {

@@ -24,6 +24,7 @@
 #include "client/facade/departures.h"
 #include "client/facade/leftovers.h"
 #include "client/facade/log_queue.h"
+#include "client/facade/published_paths.h"
 #include "client/facade/tls_hint.h"
 #include "client/recipes/group.h"
 
@@ -46,14 +47,14 @@ class Backend {
   void run_callback(std::function<void()> callback);
   Departures& departures() { return departures_; }
 
-  // These two change before the other listeners of the client's state are called, and before the requests of
-  // a broken connection fail.
+  // Changes before the other listeners of the client's state are called, and before the requests of a broken
+  // connection fail.
   ConnectionStatus status();
-  uint64_t status_changes() const { return status_changes_; }
   // Why the client has no connection, with a hint if the cause may be a missing option.
   std::string connection_problem() const;
 
-  // These two belong on the client's thread.
+  // These three belong on the client's thread.
+  PublishedPaths& published_paths() { return published_paths_; }
   Leftovers& leftovers() { return *leftovers_; }
   // With private_nodes, logs a warning if others may delete `node`. Does not wait for the result.
   void check_directory_of(const std::string& node);
@@ -75,7 +76,7 @@ class Backend {
   const LockLayout layout_;
   const bool has_private_nodes_;
   const TlsHint tls_hint_;
-  std::atomic<uint64_t> status_changes_ = 0;
+  PublishedPaths published_paths_;
   std::stop_source closing_;
   std::condition_variable changed_;
   std::mutex lock_;  // guards the next four fields

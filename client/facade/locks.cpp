@@ -19,7 +19,7 @@ using client::Outcome;
 using recipes::Claim;
 using recipes::Hold;
 
-// So that a leader whose connection keeps breaking does not campaign at full speed.
+// So that a leader whose calls keep failing does not campaign at full speed.
 constexpr std::chrono::seconds kPauseAfterInterruption(1);
 // How long a failed call may look for the details of its message. It may do so after its deadline, so a call
 // that waits gets at most a tenth of its timeout.
@@ -139,7 +139,7 @@ Error acquisition_error(const Call& call, const LockKind& kind, const Outcome<Ho
               "timeout (one that has crashed blocks the others until its session expires)"};
 }
 
-// Acquires the lock and runs `work` once. A leader's work runs again after an interruption has ended it.
+// Acquires the lock and runs `work` once. A leader's work runs again after an unanswered call has ended it.
 Expected<> run_term(const Call& call, const LockKind& kind, const std::stop_token& shutdown,
                     const ScopedWork& work) {
   if (call.has_lost_a_lock()) return call.error(Errc::lost);

@@ -5,61 +5,11 @@
 #include <chrono>
 
 #include "client/facade/call.h"
+#include "client/facade/fenced_commit.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::facade {
 namespace {
-
-void add_operation(client::Transaction& transaction, const WriteOp& operation) {
-  const int32_t version = operation.version.value_or(-1);
-  switch (operation.kind) {
-    case WriteOp::Kind::create:
-      transaction.create(operation.path, operation.data);
-      break;
-    case WriteOp::Kind::set:
-      transaction.set(operation.path, operation.data, version);
-      break;
-    case WriteOp::Kind::remove:
-      transaction.remove(operation.path, version);
-      break;
-    case WriteOp::Kind::check:
-      transaction.check(operation.path, version);
-      break;
-  }
-}
-
-// Every write is a transaction that first checks the nodes of the call's locks. No later holder has
-// the same node, so a write that was delayed until the lock has passed on is rejected.
-Expected<> commit_fenced(const Call& call, const std::vector<WriteOp>& operations) {
-  client::Transaction transaction;
-  for (const auto& lock : call.held_locks()) transaction.check(lock->node());
-  const size_t checks = call.held_locks().size();
-  for (const WriteOp& operation : operations) {
-    if (!is_valid_path(operation.path))
-      return call.error(Errc::bad_arguments, "malformed path " + operation.path);
-    if (const auto error = call.await_departures(operation.path)) return *error;
-    add_operation(transaction, operation);
-  }
-  for (;;) {
-    if (call.has_lost_a_lock()) return call.error(Errc::lost);
-    // A timeout here proves that nothing was sent.
-    if (const ErrorCode err = call.await_connection(); err != ErrorCode::ok) return call.error(err);
-    const auto done = call.zk().commit(transaction, call.limits());
-    if (done) return {};
-    if (done.err == ErrorCode::connection_loss || done.err == ErrorCode::operation_timeout) {
-      return call.error(Errc::unknown_outcome);
-    }
-    if (call.may_retry(done.err)) continue;
-    const std::optional<size_t> failed = done.value.refused();
-    if (failed && *failed < checks && done.err == ErrorCode::no_node) {
-      call.held_locks()[*failed]->mark_gone();
-      return call.error(Errc::lost);
-    }
-    if (!failed || *failed < checks || operations.size() == 1) return call.error(done.err);
-    const size_t index = *failed - checks;
-    return call.error(done.err, "operation " + std::to_string(index) + ", " + operations.at(index).path);
-  }
-}
 
 // Errc::no_node: the chroot of the connect string is missing.
 Expected<> create_with_parents(const Call& call, const std::string& path, const std::string& data) {

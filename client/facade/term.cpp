@@ -30,7 +30,6 @@ bool may_be_outage(const Error& thrown) {
 
 Term::Term(const Call& call, recipes::Hold hold, const std::stop_token& shutdown)
     : call_(call),
-      status_changes_(call.backend()->status_changes()),
       hold_(std::move(hold)),
       lock_(make_process_local<HeldLock>(*call.backend(), call.path(), hold_, call.held_locks(), shutdown)) {
   for (const auto& outer : call.held_locks())
@@ -59,11 +58,9 @@ std::optional<Expected<>> Term::run(const ScopedWork& work, recipes::Claim claim
   } catch (const Error& thrown) {
     if (claim != recipes::Claim::leader || call_.backend()->is_forked()) throw;
     const std::string cause = std::string("the work threw: ") + thrown.what();
-    const bool is_outage = may_be_outage(thrown) && was_interrupted();
     if (reports_own_loss(thrown)) return call_.error(Errc::lost, cause);
-    if (!is_outage) throw;
-    const std::string effect =
-        ": the connection was interrupted, so this term ends and a new campaign follows";
+    if (!may_be_outage(thrown)) throw;
+    const std::string effect = ": a call got no response, so this term ends and a new campaign follows";
     call_.backend()->log(LogLevel::warning, "lead " + call_.path() + effect + " (" + cause + ")");
     return std::nullopt;
   }
@@ -87,15 +84,6 @@ void Term::warn_if_work_continues() const {
   };
   // Without a thread, the warning is dropped. In the pool, it could then delay a `lost`.
   static_cast<void>(errands::start_stray_thread(warn));
-}
-
-bool Term::was_interrupted() const {
-  const auto is_known = [this] {
-    return call_.backend()->status_changes() != status_changes_ || !is_connected();
-  };
-  // A call with a short timeout fails before the client gives up on a silent server.
-  if (!is_known() && !lock_->refresh()) call_.zk().fresh().exists(lock_->node(), lock_->stopping());
-  return is_known();
 }
 
 bool Term::reports_own_loss(const Error& thrown) const {

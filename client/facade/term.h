@@ -8,7 +8,6 @@
 #include <paddock/paddock.h>
 
 #include <chrono>
-#include <cstdint>
 #include <list>
 #include <memory>
 #include <optional>
@@ -28,7 +27,7 @@ class Term {
   Term& operator=(const Term&) = delete;
 
   bool may_start() const { return !lock_->is_stopping(); }
-  // Returns nothing, after a warning, if an interruption of the connection has made a leader's work throw.
+  // Returns nothing, after a warning, if a leader's work throws Errc::unknown_outcome or Errc::unavailable.
   std::optional<Expected<>> run(const ScopedWork& work, recipes::Claim claim,
                                 std::chrono::duration<double> min_hold);
 
@@ -40,7 +39,6 @@ class Term {
   // The waits of an inner lock must not use up the time in which an outer work has to stop.
   client::Limits limits() const { return {kReleaseTimeout, outer_gone_.get_token()}; }
   void warn_if_work_continues() const;
-  bool was_interrupted() const;
   bool reports_own_loss(const Error& thrown) const;
   // Ends the scope, and waits for the rest of the minimum hold.
   Ending end_work();
@@ -50,7 +48,6 @@ class Term {
   ErrorCode release();
 
   const Call& call_;
-  const uint64_t status_changes_;  // at the acquisition
   recipes::Hold hold_;
   const std::shared_ptr<HeldLock> lock_;
   std::optional<client::Deadline> hold_until_;

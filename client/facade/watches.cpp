@@ -1,13 +1,15 @@
 // The watches and groups of a Connection.
 #include <paddock/paddock.h>
 
-#include <algorithm>
 #include <array>
 #include <exception>
 #include <list>
 #include <type_traits>
 
 #include "client/facade/call.h"
+#include "client/facade/instance_records.h"
+#include "client/facade/instances_watch.h"
+#include "client/facade/presence.h"
 #include "client/recipes/watch.h"
 
 namespace paddock::facade {
@@ -283,65 +285,28 @@ Expected<MemberNames> read_members(const Call& call) {
   return std::move(names.value);
 }
 
-// The state of a member's Registration.
-class Membership {
- public:
-  Membership(const Call& call, const std::string& name)
-      : backend_(call.backend()), group_(call.path()), joined_under_(call.held_locks()) {
-    recipe_ = call.zk().loop()->subscribe([&](const client::CallbackScope&) {
-      auto member =
-          std::make_shared<recipes::Member>(call.zk().client(), group_, name, backend_->group_layout(),
-                                            recipes::Parents::by_layout, recipes::IfTaken::replace);
-      member_ = member.get();
-      cleaned_up_ = member->cleaned_up();
-      return member;
-    });
-  }
-  ~Membership() {
-    recipe_.cancel();
-    if (backend_->enter() != Errc::ok) return;
-    const Call call(Core(backend_, running_scope()), {"join", group_, kReleaseTimeout});
-    // A join() that has failed must not outlast its timeout.
-    if (has_joined_ && call.zk().connection_state() == client::ConnectionState::connected) {
-      backend_->departures().add(group_, cleaned_up_, call.limits());
-    } else {
-      backend_->departures().add(group_, cleaned_up_);
-    }
-  }
-  Membership(const Membership&) = delete;
-  Membership& operator=(const Membership&) = delete;
-
-  ErrorCode await_node(const Call& call) {
-    const ErrorCode err = call.zk().run([&] { return member_->until_present(call.limits()); }).err;
-    has_joined_ = err == ErrorCode::ok;
-    return err;
-  }
-
- private:
-  // The work that has joined may be waiting for the thread that leaves.
-  HeldLocks running_scope() const {
-    const auto found = std::find_if(joined_under_.begin(), joined_under_.end(),
-                                    [](const auto& lock) { return !lock->has_ended(); });
-    return found == joined_under_.end() ? HeldLocks() : HeldLocks{*found};
-  }
-
-  const std::shared_ptr<Backend> backend_;
-  const std::string group_;
-  const HeldLocks joined_under_;
-  recipes::Member* member_ = nullptr;  // owned by `recipe_`
-  std::stop_token cleaned_up_;
-  client::Subscription recipe_;
-  bool has_joined_ = false;
-};
+std::shared_ptr<void> follow_instances(Backend& backend, const std::string& path,
+                                       const WatchSource<std::vector<InstanceInfo>>::Tell& tell,
+                                       const recipes::OnWatchError& on_error) {
+  return std::make_shared<InstancesWatch>(backend.zk().client(), path, tell, on_error);
+}
 
 Expected<std::shared_ptr<void>> join_group(const Call& call, const std::string& name) {
   const recipes::GroupLayout layout = call.backend()->group_layout();
   if (layout == recipes::GroupLayout::curator && (name.empty() || name.find('/') != std::string::npos)) {
     return call.error(Errc::bad_arguments, "in Curator's layout, a member is the name of a node");
   }
-  const auto membership = make_process_local<Membership>(call, name);
-  if (const ErrorCode err = membership->await_node(call); err != ErrorCode::ok)
-    return call.creation_error(err);
+  recipes::Member* member = nullptr;  // owned by `membership`
+  const auto membership = make_process_local<Presence>(call, "join", [&] {
+    const auto recipe =
+        std::make_shared<recipes::Member>(call.zk().client(), call.path(), name, layout,
+                                          recipes::Parents::by_layout, recipes::IfTaken::replace);
+    member = recipe.get();
+    return Presence::Keeper{recipe, recipe->cleaned_up()};
+  });
+  const ErrorCode err = call.zk().run([&] { return member->until_present(call.limits()); }).err;
+  if (err != ErrorCode::ok) return call.creation_error(err);
+  membership->confirm();
   call.zk().call([&] { call.backend()->check_directory_of(recipes::child_path(call.path(), "member")); });
   return std::shared_ptr<void>(membership);
 }
@@ -369,6 +334,18 @@ Registration Connection::watch_children(
     const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const {
   return Registration(
       facade::start_watch<facade::MemberNames>(core_, path, facade::follow_children, callback));
+}
+
+Registration Connection::watch_instances(
+    std::string_view service,
+    const std::function<void(const Expected<std::vector<InstanceInfo>>&)>& callback) const {
+  const auto path = facade::service_path("watch", service);
+  if (!path) {
+    callback(Error(path.code(), path.message()));
+    return {};
+  }
+  return Registration(facade::start_watch<std::vector<InstanceInfo>>(core_, path.value(),
+                                                                     facade::follow_instances, callback));
 }
 
 std::string to_string(ConnectionStatus::State state) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/recipes/cleanup.h"
 #include "client/recipes/naming.h"
 #include "client/recipes/own_node.h"
 #include "client/recipes/watch_end.h"
@@ -30,6 +31,7 @@ ServiceRegistration::State::State(const boost::asio::any_io_executor& executor, 
   } else {
     err = ErrorCode::bad_arguments;
     gone = true;
+    cleaned_up.request_stop();
   }
 }
 
@@ -97,11 +99,15 @@ Async<void> ServiceRegistration::keep(ClientPtr zk, std::string path, StatePtr s
   };
   // After an error the node may exist, too.
   const bool may_exist = state->tried > 0 && state->err != ErrorCode::node_exists;
-  if (state->leaving || (ephemeral && may_exist)) co_await drop_node(zk, path, is_ours);
+  if (state->leaving || (ephemeral && may_exist)) {
+    const ErrorCode dropped = co_await drop_node(zk, path, is_ours);
+    if (ephemeral && state->said > 0) report_cleanup(zk, path, dropped);
+  }
   if (state->err == ErrorCode::ok && zk->ended()) state->err = ErrorCode::session_expired;
   state->present = false;
   state->gone = true;
   state->bell.ring();
+  state->cleaned_up.request_stop();
 }
 
 Async<Outcome<Nothing>> ServiceRegistration::until_said(Limits limits) {

@@ -41,6 +41,10 @@ class ServiceRegistration {
                       const std::vector<HealthCheck>& checks, HealthMonitor::OnChange on_health = nullptr);
   ~ServiceRegistration() = default;
 
+  // Triggered after the destructor or unregister(), when the deletion has succeeded, was refused or is not
+  // needed.
+  std::stop_token cleaned_up() const { return state_->cleaned_up.get_token(); }
+
   // The combined state of the checks; passing if there are none. The server may not have it yet.
   ServiceHealth health() const {
     background_.thread().require("ServiceRegistration::health");
@@ -80,6 +84,7 @@ class ServiceRegistration {
     bool present = false;
     bool leaving = false;
     bool gone = false;
+    std::stop_source cleaned_up;
     ErrorCode err = ErrorCode::ok;  // of the latest attempt
   };
   using StatePtr = std::shared_ptr<State>;

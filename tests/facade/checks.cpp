@@ -247,8 +247,7 @@ void other_errors_end_lead(Server& server) {
     inner.set("/state", "too late").value();
   };
   EXPECT(end_of([&](const LockScope&) { zk.with_lock("/inner", kPatience, lose_inner); }) == Errc::lost);
-  EXPECT(end_of([](const LockScope&) { throw Error(Errc::unknown_outcome, "a slow write"); }) ==
-         Errc::unknown_outcome);
+  EXPECT(end_of([](const LockScope&) { throw Error(Errc::rejected, "a full quota"); }) == Errc::rejected);
   await_children(other, "/election", 0);
   const auto fail_after_the_loss = [&](const LockScope& leader) {
     delete_lock_node(other, "/election");

@@ -90,6 +90,49 @@ void silent_partition_ends_only_the_term(Server& server) {
   EXPECT(terms == 2);
 }
 
+void unanswered_calls_end_only_the_term(Server& server) {
+  Warnings warnings;
+  const auto zk = connect(server.address(), {.log = warnings.hook()});
+  int terms = 0;
+  OK(zk.lead("/election", std::stop_token(), [&](const LockScope&) {
+    if (++terms < 3) throw Error(terms == 1 ? Errc::unknown_outcome : Errc::unavailable, "a stall");
+  }));
+  EXPECT(terms == 3);
+  warnings.expect_line("a new campaign follows (the work threw: a stall)");
+}
+
+void instances_are_registered_and_watched(Server& server) {
+  using Instances = std::vector<InstanceInfo>;
+  const auto zk = connect(server.address());
+  const auto consumer = connect(server.address());
+  Mailbox<Instances> seen;
+  const Registration watch =
+      consumer.watch_instances("web", [&](const Expected<Instances>& now) { seen.put(now.value()); });
+  EXPECT(seen.take().empty());
+  const InstanceInfo here{"10.0.0.7", 80, {"v2"}, {{"zone", "b"}}};
+  InstanceRegistration instance = zk.register_instance("web", here).value();
+  EXPECT(seen.take() == Instances{here} && consumer.instances("web").value() == Instances{here});
+  // A leader reports the loss of its lock in this way.
+  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const LockScope& lock) {
+    delete_lock_node(consumer, "/lock");
+    await(lock.lost());
+    FAILS(lost, instance.set_healthy(false));
+  }));
+  EXPECT(seen.take().empty());
+  server.expire_session(zk);
+  await_children(consumer, "/services/web", 1);
+  EXPECT(consumer.instances("web")->empty());
+  OK(instance.set_healthy(true));
+  EXPECT(seen.take() == Instances{here});
+  instance = {};
+  EXPECT(zk.children("/services/web")->empty());
+  FAILS(closed, instance.set_healthy(true));
+  FAILS(bad_arguments, zk.register_instance("web", {"10.0.0.7", 65536}));
+  instance = zk.register_instance("web", here).value();
+  zk.close();
+  FAILS(closed, instance.set_healthy(false));
+}
+
 void interruptions_excuse_nothing_else(Server& server) {
   const auto zk = connect(server.address());
   const auto throw_after_restart = [&](Errc code) {
@@ -102,13 +145,6 @@ void interruptions_excuse_nothing_else(Server& server) {
     EXPECT(thrown_by([&] { zk.lead("/election", std::stop_token(), throw_after_restart(code)); }) == code);
   EXPECT(thrown_by([&] { zk.with_lock("/lock", kPatience, throw_after_restart(Errc::unknown_outcome)); }) ==
          Errc::unknown_outcome);
-  int terms = 0;
-  const auto work = [&](const LockScope&) {
-    if (++terms == 1) server.restart();
-    throw Error(Errc::unavailable, "another service is down");
-  };
-  EXPECT(thrown_by([&] { zk.lead("/election", std::stop_token(), work); }) == Errc::unavailable &&
-         terms == 2);
   std::stop_source shutdown;
   OK(zk.lead("/election", shutdown, [&](const LockScope& leader) {
     EXPECT(!shutdown.stop_requested());
@@ -417,7 +453,11 @@ Checks service_checks() {
   return {
       {"a restart that fails a leader's call ends only the term", restart_ends_only_the_term},
       {"a short write in a silent partition ends only the term", silent_partition_ends_only_the_term},
-      {"an interruption excuses no other error, lock or term", interruptions_excuse_nothing_else},
+      {"an unanswered call ends only the term, also without an interruption",
+       unanswered_calls_end_only_the_term},
+      {"an instance is registered and watched, through a lost lock and a new session",
+       instances_are_registered_and_watched},
+      {"an interruption excuses no other error or lock", interruptions_excuse_nothing_else},
       {"close names a lock whose work continues, and keeps it", close_names_running_work},
       {"a blocked status watch misses no change", status_shows_every_change},
       {"the status reports a rejected login", status_reports_a_rejected_login},

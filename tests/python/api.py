@@ -238,8 +238,8 @@ class BothApis:
         self.assertEqual((len({held.fence for held in terms}), self.nodes("/")), (5, ["e"]))
 
     async def test_other_exceptions_end_lead_and_so_does_the_loss_of_another_lock(self):
-        for error in (KeyError(), SystemExit(), paddock.LockLost("another lock"), paddock.UnknownOutcome(),
-                      paddock.Unavailable(), ExceptionGroup("subtasks", [paddock.Unavailable()])):
+        for error in (KeyError(), SystemExit(), paddock.LockLost("another lock"),
+                      ExceptionGroup("subtasks", [paddock.Unavailable(), KeyError()])):
             async def work(_, error=error):
                 raise error
 
@@ -247,6 +247,79 @@ class BothApis:
                 await self.zk.lead("/e", work)
             self.assertIs(raised.exception, error)
             self.wait_for_nodes("/e", 0)
+
+    async def test_an_unanswered_call_ends_only_the_term_although_the_connection_lasts(self):
+        errors = [paddock.UnknownOutcome("a stall"), ExceptionGroup("subtasks", [paddock.Unavailable("a stall")])]
+
+        async def work(_):
+            if errors:
+                raise errors.pop()
+
+        with self.assertLogs("paddock", "WARNING") as logged:
+            await self.zk.lead("/e", work)
+        self.assertEqual([line.endswith("a new campaign follows (the work threw: a stall)") for line in logged.output], [True] * 2)
+
+    async def until_instances(self, states, expected):
+        while (await states.next(LIMIT)).instances != expected:
+            pass
+
+    async def test_an_instance_is_listed_and_watched_while_it_is_registered_and_healthy(self):
+        here = paddock.InstanceInfo("fd00::7", 80, ("a,b", "é"), {"zone": '"b"\n', "": ""})
+        async with self.zk.watch_instances("WEB") as states:
+            self.assertEqual(await states.next(LIMIT), paddock.ServiceState([]))
+            async with self.zk.register_instance("web", "[fd00::7]", 80, tags=here.tags, metadata=here.metadata) as instance:
+                self.assertEqual(repr(instance), "<InstanceRegistration register_instance web [fd00::7]:80>")
+                for is_healthy in (True, False, False, True):
+                    await instance.set_healthy(is_healthy)
+                    self.assertEqual(self.other.instances("/services/web"), [here] * is_healthy)
+                self.assertEqual(self.other.get("/services/web/[fd00::7]:80").version, 2)
+                await self.until_instances(states, [here])
+            self.assertEqual((await self.zk.instances("web"), self.nodes("/services/web")), ([], []))
+            await self.until_instances(states, [])
+        with self.assertRaisesRegex(paddock.Closed, "call register_instance"):
+            await instance.set_healthy(True)
+
+    async def test_an_invalid_instance_is_refused_with_its_cause(self):
+        valid = {"service": "web", "address": "10.0.0.7", "port": 80}
+        for cause, changes in (("name of a service", [{"service": name} for name in ("", "/", "/web", "/a//b")]),
+                               ("host name", [{"address": text} for text in ("", "a:80", "10.0.0.256", "a b", "::1%/", "::1\0")]),
+                               ("cannot connect", [{"address": "0.0.0.0"}, {"address": "::"}]),
+                               ("port", [{"port": 0}, {"port": 65536}]),
+                               ("a tag", [{"tags": [""]}, {"metadata": {"Tags": "a"}}]),
+                               ("@class", [{"metadata": {"@class": "a"}}]),
+                               ("set_healthy", [{"metadata": {"instance_status": "DOWN"}}]),
+                               ("256 KiB", [{"tags": ["a" * size]} for size in (1 << 18, 1 << 21)])):
+            for change in changes:
+                with self.subTest(str(change)[:50]), self.assertRaisesRegex(paddock.BadArguments, cause):
+                    await self.zk.register_instance(**valid | change)
+        for change in ({"port": "80"}, {"tags": "v2"}, {"tags": [2]}, {"metadata": ["a"]}, {"metadata": {"weight": 2}}):
+            with self.subTest(change), self.assertRaises(TypeError):
+                await self.zk.register_instance(**valid | change)
+        for call in (self.zk.instances, self.zk.watch_instances):
+            with self.assertRaisesRegex(paddock.BadArguments, "name of a service"):
+                await call("")
+        self.assertEqual(self.nodes("/"), [])
+
+    async def test_a_health_that_is_set_during_an_outage_is_written_after_it(self):
+        relay, hosts = self.relay()
+        async with self.open(hosts).register_instance("web", "a", 80) as instance, self.zk.watch_instances("web") as states:
+            await self.until_instances(states, [paddock.InstanceInfo("a", 80)])
+            relay.flows.clear()
+            with self.assertRaises(paddock.Unavailable):
+                await instance.set_healthy(False, timeout=0)
+            relay.disconnect()
+            relay.flows.set()
+            await self.until_instances(states, [])
+            self.assertEqual(self.nodes("/services/web"), ["a:80"])
+
+    async def test_a_second_program_replaces_an_instance_and_the_first_returns_after_it(self):
+        async with self.zk.register_instance("web", "a", 80, tags=["old"]) as old, self.zk.watch_instances("web") as states:
+            with self.other.register_instance("web", "a", 80, tags=["new"]):
+                await self.until_instances(states, [paddock.InstanceInfo("a", 80, ("new",))])
+                await self.zk.get("/")  # the recipe's read came first
+                with self.assertRaisesRegex(paddock.NodeExists, "another session has registered /services/web/a:80"):
+                    await old.set_healthy(True)
+            await self.until_instances(states, [paddock.InstanceInfo("a", 80, ("old",))])
 
     async def test_an_interrupted_connection_ends_only_the_term_and_the_write_is_not_repeated(self):
         relay, hosts = self.relay()
@@ -268,7 +341,7 @@ class BothApis:
 
         with self.assertLogs("paddock", "WARNING") as logged:
             await zk.lead("/e", work)
-        self.assertRegex(str(logged.output), "lead /e: .*interrupted.*set /progress.*lead /e: .*interrupted.*no server")
+        self.assertRegex(str(logged.output), "lead /e: .*term ends.*set /progress.*lead /e: .*term ends.*no server")
         self.assertEqual(len(set(fences)), 3)
         self.assertLessEqual(self.other.get("/progress").version, 2)
 

@@ -162,6 +162,16 @@ class Queues(Case, unittest.IsolatedAsyncioTestCase):
         self.link.flows.set()
         self.assertEqual((await outcomes(writes), self.other.get("/a").data), ([None] * 3, b"3"))
 
+    async def test_the_last_of_concurrent_healths_counts_and_a_close_ends_their_waits(self):
+        instance = await self.zk.register_instance("web", "a", 80)
+        for last in (False, True):
+            self.assertEqual(set(await outcomes(start(*map(instance.set_healthy, [last, not last] * 10 + [last])))), {None})
+            self.wait_for("the last health", lambda last=last: bool(self.other.instances("web")) == last, LIMIT)
+        self.link.flows.clear()
+        self.assertEqual(await outcomes(start(instance.set_healthy(False, timeout=None), instance.close())), [paddock.Closed, None])
+        self.link.flows.set()
+        self.assertEqual(await self.zk.children("/services/web"), [])
+
     def test_1000_concurrent_reads_and_as_many_writes_use_at_most_64_threads(self):
         self.link.flows.clear()
         program = self.program("""

@@ -1,19 +1,16 @@
 #!/usr/bin/python3
 """The examples of docs/python.md, and the package's type hints: documentation.py SERVER"""
-import json
 import os
 import re
-import shlex
-import subprocess
 import sys
 from pathlib import Path
 
 sys.path[1:1] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "runner")]
 import checkers
 from harness import cases
-from harness.servers import free_port
 from manual.pages import TOP, code_blocks
-from python_case import LIMIT, Case, paddock
+from python_case import LIMIT, paddock
+from secure_case import SecureCase
 
 MISTAKES = """\
 import paddock
@@ -30,30 +27,11 @@ def examples(language, without=None):
     return "\n".join(block.text for block in blocks if block.language == language and block.heading != without)
 
 
-class Examples(Case):
+class Examples(SecureCase):
     def test_the_examples_print_what_the_page_shows(self):
         address = f"127.0.0.1:{self.server.port}"  # a chroot would appear in the messages
         program = self.python("-X", "dev", "-c", examples("python", NEEDS_PROFILE).replace("127.0.0.1:2181", address))
         self.assertEqual(program.finish(), (examples("text", NEEDS_PROFILE).splitlines(), 0))
-
-    def shell(self, *words):
-        program = Path(cases.options.server).resolve().with_name("paddock")
-        return subprocess.check_output([program, *words], cwd=self.directory, env={"HOME": self.directory}, timeout=LIMIT)
-
-    def start_secure_server(self):
-        """Runs `paddock init` and the commands that it prints, on a free port. Returns the server's address."""
-        commands = json.loads(self.shell("-o", "json", "init", "prod", "127.0.0.1", "--client", "web"))["commands"]
-        port, files = free_port(), self.directory / "prod/servers/127.0.0.1"
-        for profile in self.directory.glob("prod/**/*.profile"):
-            profile.write_text(profile.read_text().replace(":2281", f":{port}"))
-        config = (files / "zoo.cfg").read_text().replace("/etc/paddock", str(files))
-        settings = dict(re.findall(r"(?m)^((?:ssl\.\w+Store|\w+AuthenticationProvider)\.\w+)=(.*)$", config))
-        self.make_server(settings | {"secureClientPort": port, "secureClientPortAddress": "127.0.0.1"},
-                         {"zookeeper.DigestAuthenticationProvider.superDigest": settings["DigestAuthenticationProvider.superDigest"]}).start()
-        for command in commands:
-            if command.startswith("paddock "):
-                self.shell(*shlex.split(command.replace("\\\n", ""))[1:])
-        return f"127.0.0.1:{port}"
 
     def test_the_examples_work_with_the_profile_of_an_application(self):
         address, profile = self.start_secure_server(), "prod/clients/web/web.profile"

@@ -144,6 +144,18 @@ class BesideCurator(Case):
             java.ask("release", tag)
             waiter.result(LIMIT).release()
 
+    def test_curator_and_the_package_find_each_others_healthy_instances(self):
+        cases.options.jars = curator.fetch("5.4.0")
+        zk, java = self.connect(), Agent(*curator.command(), self.hosts)
+        self.addCleanup(java.close)
+        with zk.register_instance("web", "10.0.0.7", 80, tags=["v2"], metadata={"zone": "b"}) as instance:
+            java.ask("provide", "web", timeout=LIMIT)
+            for is_healthy, picked in ((True, "10.0.0.7:80"), (False, "-"), (True, "10.0.0.7:80")):
+                instance.set_healthy(is_healthy)
+                self.wait_for(picked, lambda picked=picked: java.ask("pick", "web")[1] == [picked], LIMIT)
+        java.ask("register", "web", "theirs", 81)
+        self.assertEqual([instance.port for instance in zk.instances("web")], [81])
+
 
 if __name__ == "__main__":
     cases.main()

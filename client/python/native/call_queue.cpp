@@ -1,8 +1,8 @@
 #include "client/python/native/call_queue.h"
 
-#include <algorithm>
-#include <map>
-#include <string_view>
+#include <chrono>
+#include <exception>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -14,80 +14,18 @@ namespace {
 
 // A LockScope has no token for the loss alone, because lost() also fires at a shutdown. So the queue polls.
 constexpr std::chrono::milliseconds kQueueCheckInterval(20);
-// After this time, the writes that wait for a lookup of their nodes are sent one by one.
-constexpr std::chrono::seconds kLookupTimeout(5);
 
-bool is_overdue(const QueuedCall& call) {
-  return call.op->stop_token().stop_requested() || std::chrono::steady_clock::now() >= call.deadline;
-}
-
-std::shared_ptr<const Connection> connection_for(const QueuedCall& call) {
-  return call.lock ? call.lock : call.op->session()->connection();
-}
-
-// Gives `call` the error of a multi() whose first operation had `path`.
-Error as_error_of(const QueuedCall& call, const Expected<>& result, const std::string& path) {
-  const size_t prefix = std::min(std::string_view("multi ").size() + path.size(), result.message().size());
-  return {result.code(), call.name + " " + call.path + result.message().substr(prefix)};
-}
-
-// Why the call cannot run, in the library's words. A write without time is never sent.
-Error obstacle_of(const QueuedCall& call) {
-  const Timeout no_time(std::chrono::seconds(0), call.op->stop_token());
-  Error error = as_error_of(call, connection_for(call)->multi({WriteOp::check("/")}, no_time), "/");
-  if (error.code() != Errc::unavailable) return error;
-  return {error.code(), std::string(error.what()) +
-                            "; the call was queued behind earlier calls, so it may need a longer timeout"};
-}
-
-// From the top down, without the root.
-std::vector<std::string> parents_of(const std::string& path) {
-  std::vector<std::string> parents;
-  for (size_t end = path.find('/', 1); end != std::string::npos; end = path.find('/', end + 1))
-    parents.push_back(path.substr(0, end));
-  return parents;
-}
-
-// The operations that the calls would send one after another. If `missing` is wrong, the transaction fails.
-std::vector<WriteOp> transaction_of(const std::vector<std::shared_ptr<QueuedCall>>& group,
-                                    std::set<std::string> missing) {
-  std::vector<WriteOp> transaction;
-  for (const auto& call : group) {
-    if (call->op->is_done()) continue;
-    for (WriteOp write : call->writes) {
-      if (call->creates_node && missing.contains(write.path)) {
-        for (const std::string& parent : parents_of(write.path)) {
-          if (missing.erase(parent) > 0) transaction.push_back(WriteOp::create(parent, ""));
-        }
-        write.kind = WriteOp::Kind::create;
-      }
-      if (write.kind == WriteOp::Kind::create) missing.erase(write.path);
-      if (write.kind == WriteOp::Kind::remove) missing.insert(write.path);
-      transaction.push_back(std::move(write));
-    }
-  }
-  return transaction;
-}
-
-// A read that succeeds if the node is missing. Its number is 0, so it waits for no write.
-std::shared_ptr<QueuedCall> lookup_of(const std::string& path, const QueuedCall& write,
-                                      std::chrono::steady_clock::time_point deadline) {
-  auto lookup = std::make_shared<QueuedCall>();
-  lookup->op = std::make_shared<Operation>(0, write.op->session());
-  lookup->lock = write.lock;
-  lookup->path = path;
-  lookup->deadline = deadline;
-  lookup->run = [op = lookup->op, path](const Connection& zk, const Timeout& timeout) {
-    if (zk.exists(path, timeout).code() == Errc::no_node) return op->finish(Fields());
-    op->finish(Error(Errc::node_exists, path));
-  };
-  return lookup;
+// These show that a server has answered.
+bool is_refusal(Errc code) {
+  return code == Errc::no_node || code == Errc::node_exists || code == Errc::bad_version ||
+         code == Errc::not_empty || code == Errc::no_auth;
 }
 
 }  // namespace
 
 void CallQueue::submit(QueuedCall call) {
   const auto added = std::make_shared<QueuedCall>(std::move(call));
+  added->bytes = shared_writes_.bytes_of(*added);
   auto& queue = added->is_ordered_write ? writes_ : calls_;
   const std::scoped_lock guard(mutex_);
   added->number = ++submitted_;
@@ -107,13 +45,7 @@ void CallQueue::start_threads() {
     writes_.pop_front();
     first->is_queued = false;
     first->op->attempt([&] {
-      session_.run([this, first] {
-        // Only a response shows that the next transaction will be sent at once. During an outage each write
-        // waits alone, so that it can end without having been sent.
-        bool is_applied = run_alone(*first);
-        for (Calls group = next_writes(is_applied); !group.empty(); group = next_writes(is_applied))
-          is_applied = group.size() == 1 ? run_alone(*group.front()) : run_together(group);
-      });
+      session_.run([this, first] { run_writes(first); });
       is_writing_ = true;
       running_writes_ = {first};
     });
@@ -162,13 +94,12 @@ CallQueue::Calls CallQueue::next_writes(bool may_share) {
     if ((*call)->is_queued) writes_.push_front(*call);
   }
   size_t bytes = 0;
-  while (!writes_.empty() && running_writes_.size() < group_limit_) {
+  while (!writes_.empty() && running_writes_.size() < kMaxGroup) {
     const CallPtr call = writes_.front();
     bytes += call->bytes;
-    may_share = may_share && !call->writes.empty() && !is_overdue(*call);
-    const bool is_first = running_writes_.empty();
-    if (!is_first && (!may_share || bytes > QueuedCall::kMaxSharedBytes)) break;
-    if (!is_first && call->lock != running_writes_.front()->lock) break;
+    may_share = may_share && !call->writes.empty() && !call->must_go_alone && !is_overdue(*call) &&
+                bytes <= shared_writes_.max_bytes();
+    if (!running_writes_.empty() && !may_share) break;
     call->is_queued = false;
     running_writes_.push_back(call);
     writes_.pop_front();
@@ -179,63 +110,42 @@ CallQueue::Calls CallQueue::next_writes(bool may_share) {
   return running_writes_;
 }
 
-bool CallQueue::run_alone(const QueuedCall& call) {
+// Only a response shows that the next transaction will be sent at once. During an outage each write waits
+// alone, so that it can end without having been sent. A series of refusals is also cheaper that way.
+void CallQueue::run_writes(const CallPtr& first) {
+  bool follows_refusal = false;
+  for (Calls group{first}; !group.empty();) {
+    bool may_share = false;
+    if (group.size() == 1) {
+      run_alone(*group.front());
+      const Errc code = group.front()->op->code();
+      const bool has_lost_its_lock = code == Errc::lost && group.front()->must_go_alone;
+      may_share = code == Errc::ok || has_lost_its_lock || (is_refusal(code) && !follows_refusal);
+      follows_refusal = is_refusal(code);
+    } else {
+      may_share = run_together(group);
+      follows_refusal = follows_refusal && !group.front()->op->is_done();
+    }
+    group = next_writes(may_share);
+  }
+}
+
+void CallQueue::run_alone(const QueuedCall& call) {
   call.op->attempt([&] {
     const auto remaining = call.deadline - std::chrono::steady_clock::now();
     call.run(*connection_for(call), Timeout(remaining, call.op->stop_token()));
   });
-  return call.op->has_succeeded();
 }
 
 bool CallQueue::run_together(const Calls& group) {
   std::unique_lock guard(mutex_);
-  const Timeout until_stopped(group_stop_.get_token());
+  const std::stop_token stop = group_stop_.get_token();
   guard.unlock();
-  std::vector<WriteOp> transaction;
-  const auto first_path = [&] { return transaction.empty() ? std::string() : transaction.front().path; };
-  Expected<> result;
   try {
-    const auto zk = connection_for(*group.front());
-    transaction = transaction_of(group, {});
-    result = zk->multi(transaction, until_stopped);
-    if (result.code() == Errc::no_node) {
-      if (auto missing = find_missing_nodes(group); !missing.empty()) {
-        transaction = transaction_of(group, std::move(missing));
-        result = zk->multi(transaction, until_stopped);
-      }
-    }
-  } catch (const Error& error) {  // the connection is closed
-    result = error;
-  } catch (const std::exception& error) {
-    result = Error(Errc::unknown_outcome, "multi " + first_path() + ": " + error.what());
+    return shared_writes_.send(*session_.connection(), group, stop);
+  } catch (const std::exception&) {
+    return false;  // nothing was sent, and the next write reports the cause, such as a closed connection
   }
-  group_limit_ = std::clamp<size_t>(result ? 2 * group_limit_ : group.size() / 4, 2, kMaxGroup);
-  for (const CallPtr& call : group) {
-    if (result) call->op->finish(Fields());
-    if (result.code() == Errc::unknown_outcome) call->op->finish(as_error_of(*call, result, first_path()));
-  }
-  return static_cast<bool>(result);
-}
-
-std::set<std::string> CallQueue::find_missing_nodes(const Calls& group) {
-  std::set<std::string> paths;
-  for (const CallPtr& call : group) {
-    if (!call->creates_node) continue;
-    paths.insert(call->path);
-    for (std::string& parent : parents_of(call->path)) paths.insert(std::move(parent));
-  }
-  const auto deadline = std::chrono::steady_clock::now() + kLookupTimeout;
-  Calls lookups;
-  for (const std::string& path : paths) lookups.push_back(lookup_of(path, *group.front(), deadline));
-  std::unique_lock guard(mutex_);
-  calls_.insert(calls_.begin(), lookups.begin(), lookups.end());
-  start_threads();
-  guard.unlock();
-  for (const CallPtr& lookup : lookups) {
-    lookup->op->wait_until_done(deadline);
-    if (!lookup->op->has_succeeded()) paths.erase(lookup->path);
-  }
-  return paths;
 }
 
 void CallQueue::check_calls() {
@@ -246,20 +156,16 @@ void CallQueue::check_calls() {
     if (!is_checking_) return;
     Calls overdue(writes_.begin(), writes_.end());
     overdue.insert(overdue.end(), calls_.begin(), calls_.end());
+    overdue.insert(overdue.end(), running_writes_.begin(), running_writes_.end());
     guard.unlock();
-    std::map<const LockScope*, bool> is_gone;
-    std::erase_if(overdue, [&](const CallPtr& call) {
-      if (is_overdue(*call)) return false;
-      if (!call->lock) return true;
-      const auto [known, is_new] = is_gone.try_emplace(call->lock.get());
-      if (is_new) known->second = call->lock->is_lost() && obstacle_of(*call).code() == Errc::lost;
-      return !known->second;
-    });
+    LostLocks lost;
+    std::erase_if(overdue, [&](const CallPtr& call) { return !is_overdue(*call) && !lost.ends(*call); });
     end_calls(overdue);
   }
 }
 
 void CallQueue::end_calls(const Calls& overdue) {
+  const std::set<CallPtr> must_end(overdue.begin(), overdue.end());
   Calls removed;
   std::unique_lock guard(mutex_);
   for (const CallPtr& call : overdue) {
@@ -269,10 +175,10 @@ void CallQueue::end_calls(const Calls& overdue) {
   std::erase_if(writes_, is_removed);
   std::erase_if(calls_, is_removed);
   start_threads();
-  // One write's timeout must not end the transaction of the others.
+  // One write's timeout or lost lock must not end the transaction of the others.
   bool is_abandoned = running_writes_.size() > 1;
   for (const CallPtr& call : running_writes_) {
-    if (running_writes_.size() > 1 && is_overdue(*call)) {
+    if (running_writes_.size() > 1 && must_end.contains(call)) {
       call->op->finish(Error(Errc::unknown_outcome, call->name + " " + call->path +
                                                         ": no response arrived, so the write may or may not "
                                                         "happen"));

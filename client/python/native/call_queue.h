@@ -2,9 +2,7 @@
 //
 // An ordered write starts when all earlier ones have ended, and so does every other call. Sending a write
 // before the previous response would break that order, because set() and create() can take several requests.
-// Instead, consecutive writes are sent as one transaction. If it fails, it has changed nothing. Missing nodes
-// are then looked up and added to it. After any other failure its writes are tried again in smaller groups,
-// so each one gets the result that it would have had alone.
+// Instead, consecutive writes are sent as one transaction, whatever their locks (shared_writes.h).
 //
 // A queued call ends at its deadline, at its stop token and at the loss of its lock, without being sent.
 //
@@ -14,55 +12,31 @@
 
 #include <paddock/paddock.h>
 
-#include <chrono>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <stop_token>
-#include <string>
-#include <vector>
+
+#include "client/python/native/queued_call.h"
+#include "client/python/native/shared_writes.h"
 
 namespace paddock::python {
 
-class Operation;
 class Session;
-
-struct QueuedCall {
-  // The most bytes of paths and data in a shared transaction, far below a server's limit on requests.
-  static constexpr size_t kMaxSharedBytes = size_t{64} * 1024;
-
-  std::shared_ptr<Operation> op;
-  std::shared_ptr<const LockScope> lock;  // null: the call belongs to no lock
-  std::string name;                       // this and `path` begin its error messages
-  std::string path;
-  std::chrono::steady_clock::time_point deadline;
-  // Makes the call, and reports its result to `op`.
-  std::function<void(const Connection&, const Timeout&)> run;
-
-  bool is_ordered_write = false;
-  std::vector<WriteOp> writes;  // the call as a part of a transaction; empty: it must be sent alone
-  size_t bytes = 0;             // of `writes`, and of the parents that it may create
-  bool creates_node = false;    // `writes` is one create or set, which creates its missing node and parents
-
-  // The queue's mutex guards these.
-  uint64_t number = 0;
-  bool is_queued = true;
-};
 
 class CallQueue {
  public:
   // Ordered writes, and the checks of the queued calls, each take one more thread.
-  CallQueue(Session& session, size_t max_threads) : session_(session), max_threads_(max_threads) {}
+  CallQueue(Session& session, size_t max_threads, size_t chroot_bytes = 0)
+      : session_(session), max_threads_(max_threads), shared_writes_(chroot_bytes) {}
 
   // Does not block. If no thread can start for a call, that is its result.
   void submit(QueuedCall call);
 
  private:
   using CallPtr = std::shared_ptr<QueuedCall>;
-  using Calls = std::vector<CallPtr>;
+  using Calls = QueuedCalls;
   static constexpr size_t kMaxGroup = 128;
 
   // These require `mutex_`.
@@ -72,18 +46,17 @@ class CallQueue {
 
   CallPtr next_call();
   Calls next_writes(bool may_share);
-  // These return whether the server has applied the writes.
-  bool run_alone(const QueuedCall& call);
+  void run_writes(const CallPtr& first);
+  static void run_alone(const QueuedCall& call);
+  // Returns whether a server has answered.
   bool run_together(const Calls& group);
-  // Those that `group` would create, as far as the server answers in time.
-  std::set<std::string> find_missing_nodes(const Calls& group);
   void check_calls();
   void end_calls(const Calls& overdue);
 
   Session& session_;
   const size_t max_threads_;
 
-  size_t group_limit_ = kMaxGroup;  // belongs to the thread that writes
+  SharedWrites shared_writes_;  // belongs to the thread that writes
 
   std::mutex mutex_;  // guards the fields below
   uint64_t submitted_ = 0;

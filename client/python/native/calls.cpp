@@ -10,9 +10,11 @@
 #include <sstream>
 #include <system_error>
 
+#include "client/facade/write_batching.h"
 #include "client/python/native/call_queue.h"
 #include "client/python/native/interface.h"
 #include "client/python/native/operation.h"
+#include "client/python/native/service_calls.h"
 #include "client/python/native/session.h"
 
 namespace paddock::python {
@@ -21,7 +23,6 @@ namespace {
 constexpr std::chrono::seconds kExitTimeout(5);
 constexpr uint64_t kDone = 2;  // the status of a closed connection or an unknown handle
 constexpr size_t kKeptStatusChanges = 100;
-constexpr size_t kBytesPerField = 32;  // an allowance for a write's header, chroot and ACL
 
 using OperationPtr = std::shared_ptr<Operation>;
 
@@ -105,6 +106,8 @@ Expected<Fields> as_fields(const Expected<T>& result) {
   } else if constexpr (std::is_same_v<T, ConnectionStatus>) {
     return Fields{std::to_string(static_cast<int>(result->state)), std::to_string(result->session_id),
                   result->server};
+  } else if constexpr (std::is_same_v<T, std::vector<InstanceInfo>>) {
+    return instance_fields(result.value());
   } else if constexpr (std::is_same_v<T, std::string>) {
     return Fields{result.value()};
   } else {
@@ -124,6 +127,23 @@ void keep_until_end(const OperationPtr& op, const std::function<void()>& clean_u
 
 void keep_registration(const OperationPtr& op, Registration registration) {
   keep_until_end(op, [kept = std::make_shared<Registration>(std::move(registration))] { *kept = {}; });
+}
+
+void keep_instance(const OperationPtr& op, InstanceRegistration registration) {
+  const auto instance = std::make_shared<SharedInstance>(std::move(registration));
+  op->set_instance(instance);
+  keep_until_end(op, [instance] { instance->end(); });
+}
+
+// It has a thread of its own, because a queue drops a call at its timeout, and this one must still apply.
+void start_set_healthy(const OperationPtr& op, const OperationPtr& registration, bool is_healthy,
+                       std::chrono::duration<double> timeout) {
+  const auto instance = registration->instance();
+  if (!instance) throw Error(Errc::closed, "set_healthy: the instance is not registered");
+  instance->wish_health(is_healthy);
+  op->session()->run([op, instance, timeout] {
+    op->attempt([&] { op->finish(as_fields(instance->write_health({timeout, op->stop_token()}))); });
+  });
 }
 
 // Only a watch that cannot start calls back on the thread that starts it.
@@ -156,6 +176,7 @@ void start_watch(const OperationPtr& op, const Connection& zk, const Request& re
   const std::string& path = request.fields.at(0);
   if (request.call == "watch_children") return keep_registration(op, zk.watch_children(path, callback));
   if (request.call == "watch_members") return keep_registration(op, zk.watch_members(path, callback));
+  if (request.call == "watch_instances") return keep_registration(op, zk.watch_instances(path, callback));
   keep_registration(op, zk.watch(path, callback));
 }
 
@@ -198,6 +219,9 @@ void perform(const OperationPtr& op, const Connection& zk, const Request& reques
   if (call == "remove" && fields.at(1).empty()) return finish(zk.remove(path, timeout));
   if (call == "remove") return finish(zk.remove(path, number(1), timeout));
   if (call == "join") return keep_registration(op, zk.join(path, fields.at(1), timeout).value());
+  if (call == "instances") return finish(zk.instances(path, timeout));
+  if (call == "register_instance")
+    return keep_instance(op, zk.register_instance(path, instance_of(fields, 1), timeout).value());
   throw Error(Errc::bad_arguments, "unknown call " + call);
 }
 
@@ -205,13 +229,12 @@ void perform(const OperationPtr& op, const Connection& zk, const Request& reques
 void order_write(const Request& request, QueuedCall& queued) {
   const auto& [call, fields] = request;
   queued.is_ordered_write = call == "create" || call == "set" || call == "remove" || call == "multi";
-  for (const std::string& field : fields) queued.bytes += field.size() + kBytesPerField;
+  if (!queued.is_ordered_write) return;
+  size_t bytes = 0;
+  for (const std::string& field : fields) bytes += field.size();
+  if (bytes > SharedWrites::kMaxBytes) return;  // which saves a copy
   queued.creates_node = call == "create" || (call == "set" && fields.at(2).empty());
-  if (queued.creates_node) {
-    const auto levels = static_cast<size_t>(std::count(queued.path.begin(), queued.path.end(), '/'));
-    queued.bytes += levels * (queued.path.size() + kBytesPerField);
-  }
-  if (!queued.is_ordered_write || queued.bytes > QueuedCall::kMaxSharedBytes) return;
+  if (queued.lock) queued.lock_nodes = write_batching::lock_nodes(*queued.lock);
   if (call == "multi") queued.writes = write_operations(fields);
   if (call == "create") queued.writes = {WriteOp::create(fields.at(0), fields.at(1))};
   if (call == "set") queued.writes = {WriteOp::set(fields.at(0), fields.at(1), version_of(fields.at(2)))};
@@ -258,6 +281,8 @@ void start_call(uint64_t handle, const OperationPtr& scope, const std::shared_pt
   if (!scope || !scope->session()) throw Error(Errc::closed, request.call + ": the connection is closed");
   const auto op = Table::instance().add_operation(handle, scope->session());
   Session& session = *op->session();
+  if (request.call == "set_healthy")
+    return start_set_healthy(op, scope, request.fields.at(0) == "1", timeout);
   if (is_lock(request.call)) {
     return session.run([op, lock, timeout, request = std::move(request)] {
       op->attempt([&] {

@@ -146,9 +146,19 @@ bool Operation::is_done() {
   return state_ == State::done;
 }
 
-bool Operation::has_succeeded() {
+Errc Operation::code() {
   const std::scoped_lock guard(mutex_);
-  return has_succeeded_;
+  return code_;
+}
+
+std::shared_ptr<SharedInstance> Operation::instance() {
+  const std::scoped_lock guard(mutex_);
+  return instance_;
+}
+
+void Operation::set_instance(std::shared_ptr<SharedInstance> instance) {
+  const std::scoped_lock guard(mutex_);
+  instance_ = std::move(instance);
 }
 
 void Operation::wait_until_done(std::chrono::steady_clock::time_point deadline) {
@@ -172,7 +182,7 @@ void Operation::finish(const Expected<Fields>& result) {
   const std::scoped_lock guard(mutex_);
   if (std::exchange(state_, State::done) == State::done) return;
   result_ = std::move(encoded);
-  has_succeeded_ = static_cast<bool>(result);
+  code_ = result.code();
   changed_.notify_all();
   notify_queues();
 }

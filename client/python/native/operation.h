@@ -22,6 +22,7 @@
 namespace paddock::python {
 
 class Session;
+class SharedInstance;
 using Fields = std::vector<std::string>;
 
 // The operations that have changed since Python last looked.
@@ -63,7 +64,11 @@ class Operation {
   std::shared_ptr<const LockScope> lock_of(uint64_t term);
   bool holds_lock();
   bool is_done();
-  bool has_succeeded();
+  // Requires: is_done().
+  Errc code();
+  // Null unless this operation has registered an instance.
+  std::shared_ptr<SharedInstance> instance();
+  void set_instance(std::shared_ptr<SharedInstance> instance);
   void wait_until_done(std::chrono::steady_clock::time_point deadline);
 
   // Runs `step`. If it throws, the operation is done with that error.
@@ -88,10 +93,11 @@ class Operation {
   State state_ = State::waiting;
   uint64_t serial_ = 0;
   bool has_ended_ = false;
-  bool has_succeeded_ = false;
+  Errc code_ = Errc::ok;
   std::optional<Error> work_error_;
   std::string result_;
   std::shared_ptr<const LockScope> lock_;
+  std::shared_ptr<SharedInstance> instance_;
   std::function<void()> on_end_;
   std::vector<std::weak_ptr<Queue>> queues_;
 };

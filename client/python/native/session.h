@@ -7,6 +7,7 @@
 
 #include <paddock/paddock.h>
 
+#include <algorithm>
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -48,7 +49,8 @@ class Session : public std::enable_shared_from_this<Session> {
   const std::string servers_;
   const ConnectOptions options_;
   const bool orders_writes_;
-  CallQueue requests_{*this, kRequestThreads};
+  CallQueue requests_{*this, kRequestThreads,
+                      servers_.size() - std::min(servers_.find('/'), servers_.size())};
   CallQueue local_calls_{*this, kLocalThreads};
 
   std::mutex connection_mutex_;  // guards these two

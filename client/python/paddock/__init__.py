@@ -1,4 +1,4 @@
-"""Locks, leader election, group membership and shared settings on Paddock or Apache ZooKeeper.
+"""Locks, leader election, service discovery, groups and shared settings on Paddock or Apache ZooKeeper.
 
     zk = paddock.connect("zk1,zk2,zk3")
     with zk.lock("/locks/report", timeout=10) as held:
@@ -34,14 +34,25 @@ from ._errors import (
     Unavailable,
     UnknownOutcome,
 )
-from ._sync import Calls, Connection, Held, Lock, Membership, Watch, connect
+from ._sync import (
+    Calls,
+    Connection,
+    Held,
+    InstanceRegistration,
+    Lock,
+    Membership,
+    Watch,
+    connect,
+)
 from ._values import (
     ChildrenState,
     ConnectionStatus,
     GroupState,
+    InstanceInfo,
     Node,
     NodeInfo,
     NodeState,
+    ServiceState,
     TlsFiles,
     UserLogin,
     WriteOp,
@@ -49,9 +60,9 @@ from ._values import (
 
 __all__ = [
     "AlreadyHeld", "AuthFailed", "BadArguments", "BadVersion", "Calls", "Cancelled", "ChildrenState", "Closed", "Connection",
-    "ConnectionStatus", "Error", "Forked", "GroupState", "Held", "Lock", "LockLost", "LockTimeout", "Membership", "NoAuth",
-    "NoNode", "Node", "NodeExists", "NodeInfo", "NodeState", "NotEmpty", "NotReleased", "Rejected", "TlsFiles", "Unavailable",
-    "UnknownOutcome", "UserLogin", "Watch", "WriteOp", "connect",
+    "ConnectionStatus", "Error", "Forked", "GroupState", "Held", "InstanceInfo", "InstanceRegistration", "Lock", "LockLost",
+    "LockTimeout", "Membership", "NoAuth", "NoNode", "Node", "NodeExists", "NodeInfo", "NodeState", "NotEmpty", "NotReleased",
+    "Rejected", "ServiceState", "TlsFiles", "Unavailable", "UnknownOutcome", "UserLogin", "Watch", "WriteOp", "connect",
 ]
 
 if TYPE_CHECKING:

@@ -14,7 +14,8 @@ import math
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterable
+import weakref
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, get_args
 
@@ -42,10 +43,12 @@ from ._values import (
     Event,
     File,
     GroupState,
+    InstanceInfo,
     Layout,
     Node,
     NodeInfo,
     NodeState,
+    ServiceState,
     TlsFiles,
     UserLogin,
     WriteOp,
@@ -95,6 +98,16 @@ def _thrown(failure: Exception | None) -> tuple[int, bytes]:
 
 def _status(fields: list[bytes]) -> ConnectionStatus:
     return ConnectionStatus(get_args(ConnectionState)[int(fields[0])], int(fields[1]), _native.text(fields[2]))
+
+
+def _instances(fields: list[bytes]) -> list[InstanceInfo]:
+    """client/python/native/service_calls.h describes these fields."""
+    texts, instances = map(_native.text, fields), []
+    for address in texts:
+        port = int(next(texts))
+        tags = tuple([next(texts) for _ in range(int(next(texts)))])
+        instances.append(InstanceInfo(address, port, tags, {next(texts): next(texts) for _ in range(int(next(texts)))}))
+    return instances
 
 
 def _has_other_threads() -> bool:
@@ -168,6 +181,8 @@ class Client:
         self._sessions: dict[int, Session] = {}  # by fork count
         self.current_owner = current_owner
         self.claims: set[int] = set()  # the operations of all contenders, waiting or holding
+        # So that a call need not search thousands of locks. Only the task itself writes its entry, which may be outdated.
+        self._holds_by_task: weakref.WeakKeyDictionary[object, list[weakref.ref[Hold]]] = weakref.WeakKeyDictionary()
         self.is_closed = False
         self.is_closed_by_exit = False
 
@@ -196,7 +211,17 @@ class Client:
         """The locks whose blocks the caller's thread, greenlet or task has entered, in any context."""
         if not _holds or (owner := self.current_owner()) is None:
             return []
-        return [hold for hold in self.holds() if hold.owner is owner]
+        return [hold for hold in (self._holds_of_task(owner) if self.is_async else self.holds()) if hold.owner is owner]
+
+    def _holds_of_task(self, task: object) -> "list[Hold]":
+        holds = [reference() for reference in self._holds_by_task.get(task, ())]
+        return [hold for hold in holds if hold is not None and hold in _holds and not hold.claim.is_inherited()]
+
+    def set_owner(self, hold: "Hold", owner: object) -> None:
+        """The owner must be the caller, or None."""
+        if self.is_async and owner is not None:
+            self._holds_by_task[owner] = [weakref.ref(each) for each in (*self._holds_of_task(owner), hold)]
+        hold.owner = owner
 
     def holds_around_caller(self) -> "list[Hold]":
         """Those of holds_of_caller() that the caller is inside. A task serves one request, so it is inside all of them."""
@@ -265,7 +290,7 @@ class Scope:
         """The scope of a read or write. The thread's blocks in other contexts count too, because they may be the caller's."""
         if not (holds := self.client.holds_of_caller()):
             return self
-        around = self.client.holds_around_caller()
+        around = holds if self.client.is_async else self.client.holds_around_caller()
         beside = [hold for hold in holds if hold not in around and (self.hold is None or self.hold in hold.outer)]
         return Scope(self.client, self._innermost(around), tuple(beside))
 
@@ -314,6 +339,9 @@ class Scope:
 
     def leader(self, path: str, timeout: float | None) -> Steps[str]:
         return (yield from self.names("leader", path, timeout))[0]
+
+    def instances(self, service: str, timeout: float | None) -> Steps[list[InstanceInfo]]:
+        return _instances((yield from self._call("instances", timeout, _values.text("service", service))))
 
     def create(self, path: str, data: Data, timeout: float | None) -> Steps[None]:
         yield from self._call("create", timeout, _values.text("path", path), _values.data(data))
@@ -466,8 +494,7 @@ class Claim(Resource):
     def absorb(self, error: Exception) -> bool:
         """Takes an exception from a leader's work if it may report only the end of the term.
 
-        A write can fail before the loss is known, or because the connection was interrupted. So the library decides, and
-        next_term() raises it if neither has happened.
+        A LockLost may concern another lock. So the library decides, and next_term() raises it if the leadership is not lost.
         """
         if self.hold is None:
             return False
@@ -557,7 +584,9 @@ class Hold:
     """One term of a Claim. The calls of its owner run under it. A lock from acquire() has no owner."""
 
     def __init__(self, claim: Claim, fence: int, owner: object) -> None:
-        self.claim, self.client, self.fence, self.owner = claim, claim.client, fence, owner
+        self.claim, self.client, self.fence = claim, claim.client, fence
+        self.owner: object = None
+        self.client.set_owner(self, owner)
         self.term = _native.serial(claim.op)
         self.entry_number = 0
         self.guests: set[int] = set()  # the running calls that have this lock in Scope.beside
@@ -586,7 +615,7 @@ class Hold:
             self.claim.abandon()
             raise error
         self._record_entry()
-        self.owner = self.client.current_owner()
+        self.client.set_owner(self, self.client.current_owner())
 
     def has_ended(self) -> bool:
         return self.claim.hold is not self or self.claim.is_inherited()
@@ -673,7 +702,7 @@ def _end_collected(op: int, session: Session, warning: str) -> None:
 
 
 class Registration(Resource):
-    """A membership or a watch. It also ends when it is collected."""
+    """A membership, a registered instance or a watch. It also ends when it is collected."""
 
     def __init__(self, scope: Scope, call: str, timeout: float | None, fields: list[bytes], warning: str = "") -> None:
         super().__init__(scope.client)
@@ -723,6 +752,30 @@ class Registration(Resource):
 def membership(scope: Scope, group: str, member: str, timeout: float | None) -> Registration:
     return Registration(scope.around_caller(), "join", timeout, [_values.text("group", group), _values.text("member", member)],
                         f"join {group}: {member} has left, because its Membership was discarded; keep it, or use `with`")
+
+
+class RegisteredInstance(Registration):
+    def __init__(self, scope: Scope, service: str, address: str, port: int, tags: Iterable[str],
+                 metadata: Mapping[str, str] | None, timeout: float | None) -> None:
+        fields = [_values.text("service", service), *_values.instance(address, port, tags, metadata)]
+        self._name = f"register_instance {service} {address}:{port}"
+        super().__init__(scope.around_caller(), "register_instance", timeout, fields,
+                         f"{self._name}: the instance has left, because its InstanceRegistration was discarded; keep it, or use `with`")
+
+    def __str__(self) -> str:
+        return f"{self._name}{', closed' if self.is_closed() else ''}"
+
+    def set_healthy(self, is_healthy: bool, timeout: float | None) -> Steps[None]:
+        fields, seconds = [_values.flag("is_healthy", is_healthy)], _values.seconds("timeout", timeout)
+        if self.is_inherited():
+            raise Forked(f"{self._name}: the instance belongs to the parent process; set its health there")
+        if self.is_closed():
+            raise Closed(f"{self._name}: the registration or its connection is closed; call register_instance() again")
+        yield from perform(lambda op: _native.start(op, self.op, 0, "set_healthy", seconds, fields))
+
+
+def service_state(found: list[bytes] | Error) -> ServiceState:
+    return ServiceState(error=found) if isinstance(found, Error) else ServiceState(_instances(found))
 
 
 def node_state(found: list[bytes] | Error) -> NodeState:

@@ -5,7 +5,7 @@ import inspect
 import sys
 import threading
 import weakref
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Generic, Self, TypeVar, cast
 
 from . import _core
@@ -19,10 +19,12 @@ from ._values import (
     Event,
     File,
     GroupState,
+    InstanceInfo,
     Layout,
     Node,
     NodeInfo,
     NodeState,
+    ServiceState,
     TlsFiles,
     UserLogin,
     WriteOp,
@@ -145,6 +147,22 @@ class Membership(_Registered):
     """Keeps a member in its group, also through new sessions, until it is closed or garbage collected."""
 
 
+class InstanceRegistration(_Registered):
+    """Keeps an instance of a service registered, also through new sessions, until it is closed or garbage collected."""
+
+    def __init__(self, instance: _core.RegisteredInstance) -> None:
+        self._instance = instance
+        super().__init__(instance)
+
+    def set_healthy(self, is_healthy: bool, *, timeout: float | None = DEFAULT_TIMEOUT) -> None:
+        """Marks the instance as healthy or not. An unhealthy one stays registered, but DNS, Curator and instances() omit it.
+
+        It waits until the servers have the change. Even after Unavailable, the client keeps the new health, and writes it
+        when it can. Repeating the current health sends nothing.
+        """
+        run(self._instance.set_healthy(is_healthy, timeout))
+
+
 class Watch(_Registered, Generic[T]):
     """An iterator over the current state and each later one. It ends when it or its connection is closed.
 
@@ -186,7 +204,7 @@ class Calls:
 
         `min_hold` is for a job that several hosts start at the same time. Leaving the block then waits until the lock has
         been held for that many seconds, also after an exception, and the default timeout is 0. Ctrl-C, `cancel` and
-        close() end that wait.
+        close() end that wait. The hold must cover the difference of the hosts' clocks, and 30 s of waiting for a server.
         """
         return Lock(_core.LockRequest(self._scope, "lock", path, timeout, cancel, min_hold=min_hold))
 
@@ -208,8 +226,8 @@ class Calls:
 
         Returns when `work` returns without a loss, or after `shutdown` is set, which a signal handler may do. That makes
         is_lost() true, but the leader can still read and write to save its state. An exception from `work` ends the
-        campaign and passes on, unless it reports only the loss of the leadership. If the connection was interrupted during
-        the term, UnknownOutcome and Unavailable end only that term: lead() logs a warning, and campaigns again after 1 s.
+        campaign and passes on, unless it reports only the loss of the leadership. UnknownOutcome and Unavailable always end
+        only the term: lead() logs a warning, and campaigns again after 1 s.
         """
         wrong_work = "lead() needs a plain function; use paddock.aio for `async def`, and no generator"
         is_lazy = inspect.iscoroutinefunction(work) or inspect.isgeneratorfunction(work) or inspect.isasyncgenfunction(work)
@@ -252,6 +270,22 @@ class Calls:
         """Returns the sorted members. A group that nobody has joined is empty."""
         return run(self._scope.of_caller().names("members", group, timeout))
 
+    def register_instance(self, service: str, address: str, port: int, *, tags: Iterable[str] = (),
+                          metadata: Mapping[str, str] | None = None, timeout: float | None = DEFAULT_TIMEOUT) -> InstanceRegistration:
+        """Registers a healthy instance until the result is closed. That of a crashed process stays until its session expires.
+
+        `service` is a name such as "web", which stands for "/services/web", or such a path with another base. The instance
+        replaces one with the same address and port. DNS, Consul's API, `paddock service` and Curator see it.
+        """
+        return InstanceRegistration(_core.RegisteredInstance(self._scope, service, address, port, tags, metadata, timeout))
+
+    def instances(self, service: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> list[InstanceInfo]:
+        """Returns the healthy instances of a service, whoever has registered them, sorted by address and port.
+
+        As with Consul's `?passing`, the name matches in any letter case, and an unknown service is empty.
+        """
+        return run(self._scope.of_caller().instances(service, timeout))
+
     def get(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> Node:
         """Returns the node's data and version, or raises NoNode."""
         return run(self._scope.of_caller().get(path, timeout))
@@ -287,6 +321,10 @@ class Calls:
     def watch_members(self, group: str) -> Watch[GroupState]:
         """Follows members(), as watch() follows a node."""
         return Watch(_core.Subscription(self._scope, "watch_members", group, _core.group_state))
+
+    def watch_instances(self, service: str) -> Watch[ServiceState]:
+        """Follows instances(), as watch() follows a node."""
+        return Watch(_core.Subscription(self._scope, "watch_instances", service, _core.service_state))
 
     def watch_children(self, path: str) -> Watch[ChildrenState]:
         """Follows children(), as watch() follows a node."""

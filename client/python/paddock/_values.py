@@ -6,7 +6,7 @@ import enum
 import math
 import os
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 from typing import Literal, Protocol, Self, TypeVar, get_args
 
@@ -93,6 +93,27 @@ class ChildrenState:
     """What watch_children() reports: the sorted names of the `children`, or else `error`."""
 
     children: list[str] | None = None
+    error: Error | None = None
+
+
+@dataclass(frozen=True)
+class InstanceInfo:
+    """A healthy instance of a service. `address` is a host name, or an IP address without brackets.
+
+    `port` is 0 if another client has registered the instance without a port.
+    """
+
+    address: str
+    port: int
+    tags: tuple[str, ...] = ()
+    metadata: dict[str, str] = field(default_factory=dict, hash=False)
+
+
+@dataclass(frozen=True)
+class ServiceState:
+    """What watch_instances() reports: the healthy `instances`, or else `error`."""
+
+    instances: list[InstanceInfo] | None = None
     error: Error | None = None
 
 
@@ -239,7 +260,7 @@ def _choice(name: str, value: str, literal: object) -> bytes:
     return b"%d" % choices.index(value)
 
 
-def _flag(name: str, value: bool) -> bytes:
+def flag(name: str, value: bool) -> bytes:
     return b"%d" % _typed(name, value, bool)
 
 
@@ -260,6 +281,18 @@ def operations(values: Iterable[WriteOp]) -> list[bytes]:
     return fields
 
 
+def instance(address: str, port: int, tags: Iterable[str], metadata: Mapping[str, str] | None) -> list[bytes]:
+    """client/python/native/service_calls.h describes these fields."""
+    _require(1 <= _typed("port", port, int) <= 65535, "port must be between 1 and 65535")
+    if isinstance(tags, str | bytes) or not isinstance(tags, Iterable):
+        raise _wrong_type("tags", "a list of str", tags)
+    if metadata is not None and not isinstance(metadata, Mapping):
+        raise _wrong_type("metadata", "a dict of str", metadata)
+    tag_fields = [text("each tag", tag) for tag in tags]
+    entries = [text("each key and value of metadata", part) for entry in (metadata or {}).items() for part in entry]
+    return [text("address", address), b"%d" % port, b"%d" % len(tag_fields), *tag_fields, b"%d" % (len(entries) // 2), *entries]
+
+
 def _servers(value: str) -> bytes:
     encoded = text("servers", value)
     found = [_SERVER.fullmatch(server.strip()) for server in value.partition("/")[0].split(",") if server.strip()]
@@ -274,7 +307,7 @@ def _tls(tls: TlsFiles | None) -> list[bytes]:
     _require(_typed("tls", tls, TlsFiles).certificate or not tls.key, "tls.key needs tls.certificate")
     return [b"1", _file("tls.ca", tls.ca), _file("tls.certificate", tls.certificate), _file("tls.key", tls.key),
             text("tls.password", tls.password), text("tls.ca_password", tls.ca_password),
-            _flag("tls.verify_host", tls.verify_host)]
+            flag("tls.verify_host", tls.verify_host)]
 
 
 def _login(login: UserLogin | None) -> list[bytes]:
@@ -303,7 +336,7 @@ def connection(servers: str | None, session_timeout: float, layout: Layout, iden
     timeout_ms = seconds("session_timeout", session_timeout) * 1000
     _require(1 <= timeout_ms <= _INT32_MAX, "session_timeout must be between 0.001 seconds and 24 days")
     fields = [b"" if servers is None else _servers(servers), b"%d" % round(timeout_ms), _choice("layout", layout, Layout),
-              text("id", identifier), _flag("private_nodes", private_nodes), *_tls(tls), *_login(login)]
+              text("id", identifier), flag("private_nodes", private_nodes), *_tls(tls), *_login(login)]
     _require(servers is None or not private_nodes or login or (tls and tls.certificate),
              "private_nodes needs a login or a client certificate")
     return fields

@@ -11,7 +11,7 @@ The writes of a connection take effect in the order in which they start, and a r
 import asyncio
 import inspect
 import sys
-from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping
 from typing import Any, Generic, Self, TypeVar
 
 from . import _core
@@ -26,17 +26,19 @@ from ._values import (
     Event,
     File,
     GroupState,
+    InstanceInfo,
     Layout,
     Node,
     NodeInfo,
     NodeState,
+    ServiceState,
     TlsFiles,
     UserLogin,
     WriteOp,
 )
 from ._waiting import Monitor, run_async
 
-__all__ = ["Calls", "Connection", "Held", "Lock", "Membership", "Watch", "connect"]
+__all__ = ["Calls", "Connection", "Held", "InstanceRegistration", "Lock", "Membership", "Watch", "connect"]
 
 T = TypeVar("T")
 R = TypeVar("R", bound="_Registered")
@@ -104,7 +106,7 @@ class _CancelAtLoss:
 
         Before Python 3.13, a failed TaskGroup leaves its task marked as cancelled, which would end the campaign at a loss.
         """
-        self._hold.owner = asyncio.current_task()
+        self._hold.client.set_owner(self._hold, asyncio.current_task())
         try:
             self._hold.check()
             if not inspect.isawaitable(started := work(Held(self._hold))):
@@ -179,7 +181,7 @@ class _Registered:
 
 
 class _Opening(Coroutine[Any, Any, R]):
-    """A coroutine that opens a membership or watch, and that `async with` also accepts."""
+    """A coroutine that opens a registration or watch, and that `async with` also accepts."""
 
     def __init__(self, registered: R) -> None:
         self._registered = registered
@@ -206,6 +208,18 @@ class _Opening(Coroutine[Any, Any, R]):
 
 class Membership(_Registered):
     """Keeps a member in its group, also through new sessions, until it is closed or garbage collected."""
+
+
+class InstanceRegistration(_Registered):
+    """Keeps an instance of a service registered, also through new sessions, until it is closed or garbage collected."""
+
+    def __init__(self, instance: _core.RegisteredInstance) -> None:
+        super().__init__(instance)
+        self._instance = instance
+
+    async def set_healthy(self, is_healthy: bool, *, timeout: float | None = DEFAULT_TIMEOUT) -> None:
+        """Marks the instance as healthy or not. After a timeout or a cancellation, the client writes that when it can."""
+        await run_async(self._instance.set_healthy(is_healthy, timeout))
 
 
 class Watch(_Registered, Generic[T]):
@@ -299,6 +313,16 @@ class Calls:
         """Returns the sorted members. A group that nobody has joined is empty."""
         return run_async(self._scope.of_caller().names("members", group, timeout))
 
+    def register_instance(self, service: str, address: str, port: int, *, tags: Iterable[str] = (),
+                          metadata: Mapping[str, str] | None = None,
+                          timeout: float | None = DEFAULT_TIMEOUT) -> _Opening[InstanceRegistration]:
+        """Registers a healthy instance of a service. Use `async with`, or await it and keep the result."""
+        return _Opening(InstanceRegistration(_core.RegisteredInstance(self._scope, service, address, port, tags, metadata, timeout)))
+
+    def instances(self, service: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[list[InstanceInfo]]:
+        """Returns the healthy instances of a service, sorted by address and port. An unknown service is empty."""
+        return run_async(self._scope.of_caller().instances(service, timeout))
+
     def get(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[Node]:
         """Returns the node's data and version, or raises NoNode."""
         return run_async(self._scope.of_caller().get(path, timeout))
@@ -334,6 +358,10 @@ class Calls:
     def watch_members(self, group: str) -> _Opening[Watch[GroupState]]:
         """Follows members(), as watch() follows a node."""
         return _Opening(Watch(_core.Subscription(self._scope, "watch_members", group, _core.group_state)))
+
+    def watch_instances(self, service: str) -> _Opening[Watch[ServiceState]]:
+        """Follows instances(), as watch() follows a node."""
+        return _Opening(Watch(_core.Subscription(self._scope, "watch_instances", service, _core.service_state)))
 
     def watch_children(self, path: str) -> _Opening[Watch[ChildrenState]]:
         """Follows children(), as watch() follows a node."""

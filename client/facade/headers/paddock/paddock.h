@@ -1,4 +1,4 @@
-// Locks, leader election, group membership and shared settings on Paddock or Apache ZooKeeper.
+// Locks, leader election, service discovery, groups and shared settings on Paddock or Apache ZooKeeper.
 //
 //   auto zk = paddock::connect("zk1,zk2,zk3");
 //   const auto done = zk.with_lock("/locks/report", 10s, [](const paddock::LockScope& lock) {
@@ -31,6 +31,7 @@
 #include <cstdint>
 #include <functional>
 #include <iosfwd>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -45,7 +46,8 @@
 
 namespace paddock::facade {
 class Core;
-}
+class RegisteredInstance;
+}  // namespace paddock::facade
 
 namespace paddock {
 inline namespace v1 {
@@ -111,6 +113,7 @@ class Expected<void> {
   std::string message_;
 };
 
+class InstanceRegistration;
 class LockScope;
 class Registration;
 
@@ -124,7 +127,8 @@ class [[nodiscard]] Expected {
   // True on success.
   explicit operator bool() const& { return value_.has_value(); }
   // `if (zk.join(...))` would leave the group before the body runs. Keep the result in a variable.
-  explicit operator bool() const&& requires std::is_same_v<T, Registration>
+  explicit operator bool()
+      const&& requires std::is_same_v<T, Registration> || std::is_same_v<T, InstanceRegistration>
   = delete;
   // Errc::ok on success.
   Errc code() const { return status_.code(); }
@@ -173,7 +177,8 @@ class MinHold {
 };
 
 // Keeps a lock for at least `duration` from its acquisition, so that hosts whose clocks differ do not run a
-// short cron job in turn. By default, the call does not wait for a lock that is taken.
+// short cron job in turn. By default, the call does not wait for a lock that is taken. It still waits up to
+// 30 s for a server, so `duration` must cover that wait as well as the difference of the clocks.
 //
 // When the work returns or throws, its LockScope ends, and the call waits for the rest of the time. The stop
 // token of `timeout`, close(), and the loss of this or an outer lock end that wait without changing the
@@ -304,6 +309,37 @@ class [[nodiscard]] Registration {
   std::shared_ptr<void> state_;
 };
 
+// --- Services
+
+// An instance of a service: where consumers reach it, and what it publishes about itself. All text is UTF-8.
+struct InstanceInfo {
+  std::string address;  // an IP address without brackets, or a host name
+  int port = 0;         // 0 if another client has registered the instance without a port
+  std::vector<std::string> tags = {};
+  std::map<std::string, std::string> metadata = {};
+  friend bool operator==(const InstanceInfo&, const InstanceInfo&) = default;
+};
+
+// Keeps an instance registered until it is destroyed or assigned to. It ends as the Registration of a
+// membership does, and may outlive its Connection.
+class [[nodiscard]] InstanceRegistration {
+ public:
+  InstanceRegistration() = default;
+  InstanceRegistration(InstanceRegistration&&) noexcept = default;
+  InstanceRegistration& operator=(InstanceRegistration&&) noexcept = default;
+
+  // An unhealthy instance stays registered, but DNS, Curator and Connection::instances() omit it. Waits until
+  // the servers have the change. Even if this fails, the client keeps the new health, and writes it when it
+  // can. Repeating the current health sends nothing. Any thread may call this.
+  [[nodiscard]] Expected<> set_healthy(bool is_healthy, const Timeout& timeout = {}) const;
+
+ private:
+  friend class Connection;
+  explicit InstanceRegistration(std::shared_ptr<facade::RegisteredInstance> state)
+      : state_(std::move(state)) {}
+  std::shared_ptr<facade::RegisteredInstance> state_;
+};
+
 // --- Connecting
 
 // The node names of locks, elections and groups. kazoo and Curator do not see each other's nodes, so choose
@@ -354,7 +390,7 @@ struct ConnectOptions {
   // Only clients with the same login or certificate may use the nodes that this one creates. By default,
   // every client may read, change and delete them. All users share /locks, /elections and /semaphores, so
   // anyone may read these three and create nodes there. A warning is logged if the directory of a lock or
-  // group is older and lets any client delete its nodes.
+  // group is older and lets any client delete its nodes. Anyone may read what register_instance() creates.
   bool private_nodes = false;
   // Gets changes of the connection, each lock that was lost or not acquired, and each node of a lock or
   // member that the server refuses to delete. It runs on a thread of its own, one message at a time. Without
@@ -417,9 +453,9 @@ class Connection {
   // loss. Fails only if a retry would not help.
   //
   // An exception from `work` ends lead(), except for an Error of these kinds, which ends only the term:
-  // - Errc::unknown_outcome or Errc::unavailable, if the connection was interrupted during the term. lead()
-  //   logs a warning, resigns, and campaigns again after a second. It does not repeat the write.
-  // - Those two or Errc::lost, if the leadership is lost.
+  // - Errc::unknown_outcome or Errc::unavailable. lead() logs a warning, resigns, and campaigns again after a
+  //   second, or at once if the leadership is lost. It does not repeat the write.
+  // - Errc::lost, if the leadership is lost.
   // If it cannot tell yet, lead() first waits for a server's response or the loss.
   //
   // `shutdown` ends the campaign, and fires `lost` of the leader and of its inner locks. Calls for inner
@@ -447,7 +483,19 @@ class Connection {
   // Sorted. A group that nobody has joined is empty.
   Expected<std::vector<std::string>> members(std::string_view group, const Timeout& timeout = {}) const;
 
-  // These, leader() and members() see every write that was complete when they began. Names are sorted.
+  // Registers a healthy instance until the result ends, also through new sessions. The instance of a crashed
+  // process stays until its session expires. `service` is a name such as "web", which stands for
+  // "/services/web", or such a path with another base. The node is named ADDRESS:PORT, and replaces one of
+  // that name from another session. DNS, Consul's API, `paddock service` and Curator see the instance.
+  Expected<InstanceRegistration> register_instance(std::string_view service, const InstanceInfo& instance,
+                                                   const Timeout& timeout = {}) const;
+  // The healthy instances of a service, whoever has registered them, sorted by address and port. As with
+  // Consul's `?passing`, the name matches in any letter case, and an unknown service is empty. Nodes that are
+  // invalid or unreadable are omitted. Errc::no_auth: the service itself is unreadable.
+  Expected<std::vector<InstanceInfo>> instances(std::string_view service, const Timeout& timeout = {}) const;
+
+  // These, leader(), members() and instances() see every write that was complete when they began. Names are
+  // sorted.
   Expected<Node> get(std::string_view path, const Timeout& timeout = {}) const;
   Expected<std::vector<std::string>> children(std::string_view path, const Timeout& timeout = {}) const;
   // A missing node is Errc::no_node. Check the code to tell that from an outage.
@@ -479,7 +527,11 @@ class Connection {
   Registration watch_members(
       std::string_view group,
       const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const;
-  // The same for children(). It also shows nodes that are no members, such as the instances of a service.
+  // The same for instances().
+  Registration watch_instances(
+      std::string_view service,
+      const std::function<void(const Expected<std::vector<InstanceInfo>>&)>& callback) const;
+  // The same for children(). It also shows nodes that are no members.
   Registration watch_children(
       std::string_view path,
       const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const;

@@ -1,0 +1,157 @@
+#!/usr/bin/python3
+"""Bursts of asyncio's writes under many locks, which share transactions: bursts.py SERVER"""
+import asyncio
+import contextlib
+import logging
+import math
+import random
+import threading
+import unittest
+from unittest import mock
+
+from concurrency import outcomes, start
+from python_case import LIMIT, LONG_SESSION, Case, main, paddock
+
+WriteOp = paddock.WriteOp
+SEEDS = range(12)
+LOCKS = 6  # the last one is nested in the first
+
+
+def random_write(choices, root, failures):
+    """Returns the name and the arguments of a call. `failures` weighs those that are likely to fail."""
+    path = root + choices.choice(("/a", "/a/b", "/c", f"/{choices.randrange(20)}", f"/{choices.randrange(8)}/g/{choices.randrange(3)}"))
+    data, version = b"%d" % choices.randrange(1000), choices.randrange(3)
+    risky = [("create", path, data), ("remove", path), ("set", path, data, version), ("remove", path, version),
+             ("multi", [WriteOp.set(root, data), WriteOp.check(path), WriteOp.remove(path)])]
+    return choices.choice(risky) if choices.random() < failures else ("set", path, data * choices.choice((1, 1, 1, 1000)))
+
+
+async def result_of(call, root):
+    try:
+        return await call
+    except paddock.Error as error:
+        return type(error), str(error).replace(root, "")
+
+
+class Bursts(Case, unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        asyncio.get_running_loop().set_debug(False)
+        asyncio.get_running_loop().slow_callback_duration = math.inf
+        self.enterContext(mock.patch.object(logging.getLogger("paddock"), "disabled", True))  # hundreds of lost locks
+        self.link, hosts = self.relay()
+        self.zk, self.other = paddock.aio.connect(hosts, session_timeout=LONG_SESSION), self.connect()
+        self.addAsyncCleanup(self.zk.close)
+        self.addCleanup(self.link.flows.set)
+
+    async def acquire(self, path, scope=None):
+        held = await (scope or self.zk).lock(path).acquire()
+
+        async def release():
+            with contextlib.suppress(paddock.LockLost):
+                await held.release()
+
+        self.addAsyncCleanup(release)
+        return held
+
+    async def burst(self, *calls):
+        """Starts the calls while the link is held, so that all but the first wait in the queue."""
+        self.link.flows.clear()
+        tasks = start(*calls)
+        await asyncio.sleep(0)
+        self.link.flows.set()
+        return await outcomes(tasks)
+
+    def tree(self, path):
+        return self.other.get(path), {name: self.tree(f"{path}/{name}") for name in self.other.children(path)}
+
+    async def run_seed(self, seed, root, is_together):
+        """Returns the results, the indexes of those whose lock is lost during their burst, and the final tree.
+
+        Each burst removes the node of one lock, which is thereby lost at a known point.
+        """
+        choices, results, interrupted = random.Random(seed), [], set()
+        failures = choices.choice((0.05, 0.3, 0.8))
+        held = [await self.acquire(f"{root}/locks/{number}") for number in range(LOCKS - 1)]
+        held.append(await self.acquire(f"{root}/locks/{LOCKS - 1}", held[0]))
+        for lost in choices.sample(range(LOCKS), 3):
+            calls = [(choices.choice([self.zk, *held]), *random_write(choices, f"{root}/data", failures)) for _ in range(60)]
+            directory = f"{root}/locks/{lost}"
+            calls.insert(choices.randrange(60), (self.zk, "remove", f"{directory}/{self.nodes(directory)[0]}"))
+            calls.insert(choices.randrange(60), (self.zk, "set", f"{root}/malformed/", b""))
+            losers = (held[0], held[-1]) if lost == 0 else (held[lost],)
+            interrupted |= {index for index, call in enumerate(calls, len(results)) if call[0] in losers}
+            pending = [result_of(getattr(scope, name)(*arguments), root) for scope, name, *arguments in calls]
+            results += await self.burst(*pending) if is_together else [await call for call in pending]
+            for loser in losers:
+                self.wait_for("the loss", loser.is_lost, LIMIT)
+        return results, interrupted, self.tree(f"{root}/data")
+
+    async def test_random_bursts_have_the_effects_and_results_of_the_same_calls_one_by_one(self):
+        kinds = set()
+        for seed in SEEDS:
+            with self.subTest(seed=seed):
+                alone, interrupted, expected_tree = await self.run_seed(seed, f"/alone-{seed}", is_together=False)
+                together, _, tree = await self.run_seed(seed, f"/together-{seed}", is_together=True)
+                self.assertEqual(tree, expected_tree)
+                for index, results in enumerate(zip(together, alone, strict=True)):
+                    both = {result and result[0] for result in results}
+                    # A write that is in flight when its own lock is lost has an unknown outcome, which the trees have settled.
+                    if index not in interrupted or paddock.UnknownOutcome not in both:
+                        self.assertEqual(*results, f"call {index}")
+                    kinds |= both
+        self.assertLessEqual({paddock.LockLost, paddock.NoNode, paddock.NodeExists, paddock.BadVersion, paddock.NotEmpty}, kinds)
+
+    async def orders(self, count):
+        """Returns a held lock for each of `count` existing nodes."""
+        self.other.multi([WriteOp.create(f"/{number}") for number in range(count)])
+        return [await self.acquire(f"/locks/{number}") for number in range(count)]
+
+    def transactions(self, count):
+        return len({self.other.exists(f"/{number}").modified_zxid for number in range(count)})
+
+    async def test_writes_under_different_locks_share_a_transaction(self):
+        held = await self.orders(40)
+        self.assertEqual(await self.burst(*(lock.set(f"/{number}", b"1") for number, lock in enumerate(held))), [None] * 40)
+        self.assertLessEqual(self.transactions(40), 2)
+
+    async def test_a_lock_that_is_lost_unnoticed_fails_only_its_own_writes(self):
+        held = await self.orders(20)
+        self.link.flows.clear()
+        self.depose("/locks/7")
+        results = await self.burst(*(lock.set(f"/{number}", b"1") for number, lock in enumerate(held)))
+        self.assertIn(results.pop(7), (paddock.LockLost, paddock.UnknownOutcome))
+        self.assertEqual((results, self.other.get("/7").version), ([None] * 19, 0))
+
+    async def test_a_release_during_a_shared_transaction_ends_only_its_own_write(self):
+        held = await self.orders(4)
+        queued, sent, until_flowing = threading.Event(), threading.Event(), self.link.flows.wait
+        passing = iter((True, True))  # the first write and its response
+
+        def hold_the_second_request():
+            queued.wait()
+            if not next(passing, False):
+                sent.set()
+                until_flowing()
+
+        self.link.flows.clear()
+        self.link.flows.wait = hold_the_second_request
+        writes = start(*(lock.set(f"/{number}", b"1", timeout=None) for number, lock in enumerate(held)))
+        await asyncio.sleep(0)
+        queued.set()
+        self.assertTrue(sent.wait(LIMIT))
+        released = start(held[2].release())
+        self.assertIn(await outcomes([writes.pop(2)]), ([paddock.UnknownOutcome], [paddock.LockLost]))
+        self.link.flows.set()
+        self.assertEqual(await outcomes(writes + released), [None] * 4)
+
+    async def test_small_writes_succeed_below_a_small_jute_maxbuffer(self):
+        self.server = self.make_server({"forceSync": "no"}, {"jute.maxbuffer": 16384}).start()
+        self.link, _ = self.relay()
+        async with paddock.aio.connect(self.link.address) as zk:
+            await zk.create("/a")
+            self.assertEqual(set(await self.burst(*(zk.set(f"/a/{number}", bytes(500)) for number in range(300)))), {None})
+            self.assertLess(len({(await zk.exists(f"/a/{number}")).modified_zxid for number in range(300)}), 50)
+
+
+if __name__ == "__main__":
+    main()
