@@ -27,6 +27,12 @@ bool PeerLogs::predates_config(const LogSummary& log) const {
 // beside an Apache server that has entered its epoch. That server does not report whether the epoch was used,
 // but the leader does. An epoch without a token had an Apache leader.
 bool PeerLogs::is_reported_unused(int64_t epoch) const {
+  // Followers commit without the leader's disk, so every quorum must have a voter that would report the
+  // write.
+  std::set<ServerId> silent =
+      peers_.select([](ServerId, const Peer& peer) { return peer.log && !peer.is_paddock; });
+  silent.insert(self_);
+  if (configs_.committed().is_quorum(silent)) return false;
   const auto has_entered_it = [&](ServerId id, const LogSummary& log) {
     const std::vector<EpochMark>& marks = log.lineage.marks;
     return configs_.is_voter(id) && log.counts_empty_voters && has_data(id) && log.is_unused() &&

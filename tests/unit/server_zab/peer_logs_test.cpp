@@ -199,21 +199,27 @@ TEST_CASE("an empty Apache voter without weight does not block the first electio
 }
 
 TEST_CASE("a bootstrap continues if only its Paddock leader and an Apache voter have entered the epoch") {
-  Voter voter;
-  LogSummary paddock = served_by({1, 2, 3});
-  paddock.position = {1, Zxid{}};
-  paddock.lineage.marks = {{1, 77, Zxid{}}};
-  paddock.counts_empty_voters = true;
-  ReceivedVote apache{{{ServerId{1}, Zxid{}, 1, 1}, quorum::PeerState::following, true}, std::nullopt};
+  const Membership five = voters({1, 2, 3, 4, 5});
+  const Configs configs{five};
+  Peers peers;
+  PeerLogs logs{configs, peers, ServerId{3}};
+  logs.set_own({kNothing, false, false});
+  const Ballot looking{{ServerId{1}, Zxid{}, 1, 1}, quorum::PeerState::looking, true};
+  LogSummary leader = served_by({1, 2, 3, 4, 5});
+  leader.position = {1, Zxid{}};
+  leader.lineage.marks = {{1, 77, Zxid{}}};
+  leader.counts_empty_voters = true;
+  ReceivedVote apache{{looking.vote, quorum::PeerState::following, true}, std::nullopt};
+  ReceivedVote fourth{looking, kNothing};
   bool continues = false;
   SECTION("also after the Apache voter has chosen that leader again") {
     continues = true;
   }
   SECTION("not if the epoch was established") {
-    paddock.established_epoch = 1;
+    leader.established_epoch = 1;
   }
   SECTION("not if an Apache server led it") {
-    paddock.lineage.marks.back().token = 0;
+    leader.lineage.marks.back().token = 0;
   }
   SECTION("not if this server led it before it lost its disk") {
     apache.ballot.vote.leader = ServerId{3};
@@ -221,11 +227,15 @@ TEST_CASE("a bootstrap continues if only its Paddock leader and an Apache voter 
   SECTION("not if the Apache voter is in a later epoch") {
     apache.ballot.vote.peer_epoch = 2;
   }
-  voter.hear(1, paddock);
-  voter.logs.look_for_data(ServerId{2}, apache, voters({1, 2, 3}).to_text());
-  voter.logs.take_vote(ServerId{2}, apache);
-  CHECK(voter.logs.has_seen_data() != continues);
-  CHECK(voter.logs.election_role() == (continues ? ElectionRole::candidate : ElectionRole::abstainer));
+  SECTION("not if this server could have committed a write with Apache voters alone") {
+    fourth.log.reset();
+  }
+  logs.take_vote(ServerId{1}, {looking, leader});
+  logs.take_vote(ServerId{4}, fourth);
+  logs.take_vote(ServerId{5}, {looking, kNothing});
+  logs.look_for_data(ServerId{2}, apache, five.to_text());
+  logs.take_vote(ServerId{2}, apache);
+  CHECK(logs.election_role() == (continues ? ElectionRole::candidate : ElectionRole::abstainer));
 }
 
 TEST_CASE("a new voter supports those whose history was served without it") {
