@@ -77,6 +77,7 @@ OTHER_TASKS = {
     "Test a Python program with pytest": "python-testing.md",
     "Run a server for development and tests": "dev-server.md",
     "Wait until a server is ready": "shell.md",
+    "Delete old nodes": "shell.md",
     "Copy, compare and export znodes": "shell-copying.md",
     "Limit a subtree with a quota": "quotas.md",
     "Roll back an upgrade": "upgrading.md",

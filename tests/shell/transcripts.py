@@ -18,6 +18,7 @@ from shell_case import PATIENCE_S, REPOSITORY, ShellCase, cases, free_port, main
 GUIDES = [REPOSITORY / "docs" / name for name in ("shell.md", "shell-locks.md", "shell-copying.md")]
 REFERENCE = REPOSITORY / "docs" / "shell-reference.md"
 ON_SEVERAL_HOSTS = "Run a cron job on one of several hosts"  # tests/manual/jobs.py replays it
+WITH_OLD_NODES = "Delete old nodes"  # cleanup.py replays it
 FURTHER = Path(__file__).resolve().with_suffix(".md")
 DEFAULT, STOPPED = "127.0.0.1:2181", "127.0.0.1:2182"
 COMMAND = re.compile(r"\$ (.*)")
@@ -123,7 +124,7 @@ class TranscriptCase(ShellCase):
             kinds = ((COMMAND, self.replay_commands), (PROMPT, self.replay_prompt))
             for pattern, replay in kinds:
                 found = steps(block, first, pattern)
-                if not found or title == ON_SEVERAL_HOSTS:
+                if not found or title in (ON_SEVERAL_HOSTS, WITH_OLD_NODES):
                     continue
                 if heading not in (None, title):
                     self.server.kill()

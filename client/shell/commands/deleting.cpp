@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <optional>
+#include <string_view>
+#include <unordered_map>
 
 #include "client/shell/commands/create_arguments.h"
 #include "client/shell/output/progress.h"
 #include "client/shell/shell.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/zk_past.h"
+#include "client/tree/apply.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -48,10 +52,11 @@ ExitCode delete_nodes(Shell& shell, const std::vector<std::string>& paths, size_
   return ExitCode::ok;
 }
 
-void report_deletion(Shell& shell, std::string_view command, const std::string& path, size_t deleted,
-                     std::optional<int64_t> point) {
-  shell.complain(fmt::format("{}: deleted {} {}; a path that ends with a slash means {} itself", command,
-                             deleted, deleted == 1 ? "node" : "nodes", path));
+std::string node_count_text(size_t count) {
+  return fmt::format("{} {}", count, count == 1 ? "node" : "nodes");
+}
+
+void explain_restore(Shell& shell, const std::string& path, std::optional<int64_t> point) {
   if (!point)
     return shell.complain("This server keeps no change history, so only a backup can restore them.");
   const std::string zxid = fmt::format("{:#x}", *point);
@@ -73,7 +78,11 @@ ExitCode delete_subtree(Shell& shell, std::string_view command, const std::strin
   const auto point = may_be_accident ? current_restore_point(shell, path) : std::nullopt;
   size_t deleted = 0;
   const ExitCode code = delete_nodes(shell, paths, deleted);
-  if (may_be_accident && deleted > 0) report_deletion(shell, command, path, deleted, point);
+  if (may_be_accident && deleted > 0) {
+    shell.complain(fmt::format("{}: deleted {}; a path that ends with a slash means {} itself", command,
+                               node_count_text(deleted), path));
+    explain_restore(shell, path, point);
+  }
   return code;
 }
 
@@ -104,6 +113,36 @@ ExitCode run_delete(Shell& shell, const Arguments& arguments) {
 }
 
 }  // namespace
+
+ExitCode delete_selected(Shell& shell, const std::string& root, const tree::Nodes& nodes,
+                         const std::function<bool(const tree::Node&)>& is_selected) {
+  tree::Plan plan;
+  tree::Tally parents;
+  std::unordered_map<std::string_view, int32_t> deleted_children;
+  for (size_t i = nodes.size(); i-- > 1;) {
+    const tree::Node& node = nodes[i];
+    if (!is_selected(node)) continue;
+    const auto children = deleted_children.find(node.path);
+    if (node.stat.num_children > (children == deleted_children.end() ? 0 : children->second)) {
+      parents.add(node.path);
+      continue;
+    }
+    ++deleted_children[parent_path(node.path)];
+    plan.steps.push_back({.kind = tree::Step::Kind::remove, .present = &node});
+  }
+  std::ranges::reverse(plan.steps);
+  const auto point = plan.steps.empty() ? std::nullopt : current_restore_point(shell, root);
+  TreeSession session(shell.zk());
+  const tree::Report report = tree::apply_plan(session, plan, {.root = root});
+  show_skips(shell, report.skips);
+  if (parents.count > 0) shell.complain("Kept because of children that are not deleted: " + parents.text());
+  shell.out().show("Deleted " + node_count_text(report.deleted), {{"deleted", report.deleted}});
+  shell.out().flush();
+  if (report.deleted > 0) explain_restore(shell, root, point);
+  if (report.error) return report_error(shell, report.error);
+  return std::ranges::any_of(report.skips, &tree::Skip::lacks_permission) ? ExitCode::not_permitted
+                                                                          : ExitCode::ok;
+}
 
 Command delete_command() {
   return {

@@ -2,7 +2,9 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <chrono>
 
+#include "client/shell/commands/deleting.h"
 #include "client/shell/commands/pattern.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/shell.h"
@@ -16,23 +18,52 @@ namespace {
 
 constexpr int64_t kRowsOfUsage = 20;
 
+// An unset variable in a script must not widen a deletion, so its path must be given and complete.
+ExitCode check_find_path(Shell& shell, const Arguments& arguments) {
+  if (!arguments.has("-delete"))
+    return arguments.count() ? shell.check_path(arguments.at(0), PathUse::read) : ExitCode::ok;
+  if (arguments.count() == 0) return shell.wrong_usage("find: -delete needs a PATH; . is the working node");
+  const std::string& typed = arguments.at(0);
+  if (const ExitCode code = shell.check_path(typed, PathUse::change); code != ExitCode::ok) return code;
+  if (shell.resolve(typed) == "/")
+    return shell.wrong_usage("find: will not delete in the whole tree; name a node below /");
+  if (typed.ends_with('/'))
+    return shell.wrong_usage("find: with -delete, write the path without a final slash");
+  return ExitCode::ok;
+}
+
 ExitCode find(Shell& shell, const Arguments& arguments) {
-  const std::string path = arguments.count() ? arguments.at(0) : shell.here();
+  if (const ExitCode code = check_find_path(shell, arguments); code != ExitCode::ok) return code;
+  const std::string path = arguments.count() ? shell.resolve(arguments.at(0)) : shell.here();
   const auto depth = arguments.count_of("-d", INT32_MAX);
   if (!depth) return shell.wrong_usage(depth.fault().message);
   const auto bytes = arguments.count_of("-size", 0);
   if (!bytes) return shell.wrong_usage(bytes.fault().message);
+  // A bare number means days to users of the system's find, and seconds elsewhere in this shell.
+  const auto age_ms = arguments.duration_ms("-older", {.bare_unit_ms = 0});
+  if (!age_ms) return shell.wrong_usage(age_ms.fault().message);
+  const int64_t now_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  const int64_t latest_ms = arguments.has("-older") ? now_ms - age_ms->value_or(0) : INT64_MAX;
   const std::string glob = arguments.has("-name") ? arguments.text("-name") : "*";
   const int flags = arguments.has("-i") ? FNM_CASEFOLD : 0;
   tree::Nodes nodes;
   if (const ExitCode code = list_nodes(shell, arguments, path, nodes, {*depth}); code != ExitCode::ok) return code;
+  const bool only_ephemerals = arguments.has("-e");
+  const auto matches = [&](const tree::Node& node) {
+    const std::string name(last_component(node.path));
+    return ::fnmatch(glob.c_str(), name.c_str(), flags) == 0 &&
+           (!only_ephemerals || is_ephemeral(node.stat)) &&
+           static_cast<size_t>(node.stat.data_length) >= *bytes && node.stat.mtime <= latest_ms;
+  };
+  if (arguments.has("-delete")) {
+    // An ephemeral node belongs to a live session, however old it is, and may be a lock.
+    return delete_selected(shell, path, nodes, [&](const tree::Node& node) {
+      return matches(node) && (only_ephemerals || !is_ephemeral(node.stat));
+    });
+  }
   bool any = false;
   for (const tree::Node& node : nodes) {
-    const std::string name(last_component(node.path));
-    const bool matches = ::fnmatch(glob.c_str(), name.c_str(), flags) == 0 &&
-                         (!arguments.has("-e") || is_ephemeral(node.stat)) &&
-                         static_cast<size_t>(node.stat.data_length) >= *bytes;
-    if (!matches) continue;
+    if (!matches(node)) continue;
     any = true;
     shell.out().row(node.path, {{"path", node.path},
                                 {"bytes", node.stat.data_length},
@@ -114,11 +145,18 @@ Family searching_commands() {
                          {"-d", "DEPTH", "maximum depth (default: unlimited)"},
                          {"-e", "", "the node is ephemeral"},
                          {"-size", "BYTES", "the data has at least this size"},
+                         {"-older", "AGE", "the data was last written at least this long ago, such as 30d"},
+                         {"-delete", "", "delete the matching nodes below PATH instead of listing them"},
                          kFreshFlag},
-               .examples = {"find /app -name \"lock-*\"", "find -e /", "find / -size 100000"},
+               .examples = {"find /app -name \"lock-*\"", "find -e /", "find / -size 100000",
+                            "find /jobs -older 30d -delete"},
                .most = 1,
                .run = find,
-               .only_reads = true,
+               .places = true,
+               .only_reads = true,  // -delete has its own rules for the path
+               .details = "-delete keeps PATH itself, nodes that change meanwhile, and nodes with a child "
+                          "that stays.\nIt deletes ephemeral nodes only with -e. It exits with 0 also if "
+                          "nothing matches.",
            },
            {
                .name = "grep",
