@@ -3,9 +3,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
+#include "client/init/inheritance.h"
 #include "client/init/secrets.h"
 
 namespace paddock::client::init {
@@ -34,7 +36,9 @@ class Update {
           "The CAs expire within a year, and all certificates with them; see "
           "docs/secure-ensemble.md#replace-the-cas");
     }
-    for (File& file : generated_files(plan_.inventory, *credentials)) {
+    std::vector<File> generated = generated_files(plan_.inventory, *credentials);
+    if (const Status found = find_inheritances(generated, *credentials); !found) return found.fault();
+    for (File& file : generated) {
       if (const Status updated = update(std::move(file)); !updated) return updated.fault();
     }
     if (has_old_member_lines_) {
@@ -46,7 +50,7 @@ class Update {
     if (plan_.inventory != before_) files.push_back({kInventoryFile, plan_.inventory.to_text(), true});
     files.insert(files.end(), changed_.begin(), changed_.end());
     if (const Status written = directory_.write(files); !written) return written.fault();
-    Applied applied{{}, plan_.warnings};
+    Applied applied{{}, plan_.warnings, notes_};
     for (const File& file : files) applied.written.push_back(file.path);
     return applied;
   }
@@ -83,11 +87,79 @@ class Update {
     return known->second.contains(sha256_base64(text)) || known->second.contains(sha256_base64(without_cr));
   }
 
+  // Reads `name` of each server that has the file. An unedited one counts as this run would generate it.
+  Result<std::vector<MemberFile>> member_files(const std::vector<Server>& servers, std::string_view name,
+                                               const std::vector<File>& generated) const {
+    std::vector<MemberFile> files;
+    for (const Server& server : servers) {
+      const std::string path = fmt::format("{}/{}", server_directory(server), name);
+      const auto stored = directory_.read(path);
+      if (!stored) return stored.fault();
+      const auto file = std::ranges::find(generated, path, &File::path);
+      if (!stored->has_value() || file == generated.end()) continue;
+      const std::string present = stored->value_or("");
+      files.push_back({server.host, file->text, was_generated(path, present) ? file->text : present});
+    }
+    return files;
+  }
+
+  // Servers that this run removes count only if no other remains, as in a rebuild under new names.
+  std::vector<Server> established_members() const {
+    std::vector<Server> all = before_.members();
+    std::erase_if(all, [this](const Server& server) { return plan_.joining.contains(server.host); });
+    std::vector<Server> remaining = all;
+    std::erase_if(remaining, [this](const Server& server) {
+      return plan_.inventory.servers.at(server.id - 1).role == Role::removed;
+    });
+    return remaining.empty() ? all : remaining;
+  }
+
+  Status find_inheritances(const std::vector<File>& generated, const Credentials& credentials) {
+    const std::vector<File> earlier = generated_files(before_, credentials);
+    for (const std::string_view name : kInheritedFiles) {
+      const auto members = member_files(established_members(), name, earlier);
+      if (!members) return members.fault();
+      for (const Server& server : plan_.inventory.members()) {
+        const std::string path = fmt::format("{}/{}", server_directory(server), name);
+        const auto fresh = std::ranges::find(generated, path, &File::path);
+        if (server.is_initial || fresh == generated.end()) continue;
+        const auto own = member_files({server}, name, generated);
+        if (!own) return own.fault();
+        // After an interrupted run, the file of an added server may be missing.
+        if (!own->empty() && !plan_.joining.contains(server.host)) continue;
+        const std::string& text = fresh->text;
+        const MemberFile file = own->empty() ? MemberFile{server.host, text, text} : own->front();
+        add_inheritance(path, inherit_edits(name, file, *members, plan_.inventory), file.present != text);
+      }
+    }
+    return ok_status();
+  }
+
+  void add_inheritance(const std::string& path, const Inheritance& inheritance, bool is_edited) {
+    const std::string shown = directory_.full_path(path);
+    if (!inheritance.shared.empty() && is_edited) {
+      plan_.warnings.push_back(
+          fmt::format("{} is kept, and lacks edits that all other servers have. Before you run the commands, "
+                      "copy these from their files:\n  {}",
+                      shown, fmt::join(inheritance.shared, "\n  ")));
+    } else if (!inheritance.shared.empty()) {
+      notes_.push_back(
+          fmt::format("{} gets the other servers' edits: {}", shown, fmt::join(inheritance.shared, ", ")));
+      inherited_[path] = inheritance.text;
+    }
+    if (inheritance.differing.empty()) return;
+    plan_.warnings.push_back(
+        fmt::format("{} does not get these edits, which differ between the servers or are meant for one "
+                    "host. Before you run the commands, repeat those that it needs:\n  {}",
+                    shown, fmt::join(inheritance.differing, "\n  ")));
+  }
+
   Status update(File file) {
     const auto stored = directory_.read(file.path);
     if (!stored) return stored.fault();
     const std::string present = stored->value_or("");
-    if (stored->has_value()) {
+    const auto inherited = inherited_.find(file.path);
+    if (stored->has_value() && inherited == inherited_.end()) {
       const auto kept =
           file.subject ? keeps_certificate(file.path, *file.subject, present) : keeps_text(file, present);
       if (!kept) return kept.fault();
@@ -95,14 +167,18 @@ class Update {
     }
     if (file.subject) {
       // A revocation sees only the latest certificate, so that one must not begin before an earlier one.
+      // install.sh tells a server's newer certificate by a later beginning.
       const std::time_t replaced = valid_from(present).value_or(0);
+      const std::time_t successor = std::min(replaced + (file.subject->is_server ? 1 : 0), now_);
       const auto issued = secrets_.issue(
-          *file.subject, std::max(earliest_accepted(*file.subject), replaced <= now_ ? replaced : 0));
+          *file.subject, std::max(earliest_accepted(*file.subject), replaced <= now_ ? successor : 0));
       if (!issued) return issued.fault();
       file.text = *issued;
     }
     plan_.inventory.checksums[file.path] = {sha256_base64(file.text),
                                             sha256_base64(stored->value_or(file.text))};
+    // This text has no checksum, so that no later run replaces it.
+    if (inherited != inherited_.end()) file.text = inherited->second;
     changed_.push_back(std::move(file));
     return ok_status();
   }
@@ -158,6 +234,8 @@ class Update {
   const Secrets secrets_;
   const std::time_t now_;
   std::vector<File> changed_;
+  std::map<std::string, std::string> inherited_;  // by path, the text that replaces the generated one
+  std::vector<std::string> notes_;
   bool has_old_member_lines_ = false;
 };
 

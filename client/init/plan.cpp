@@ -312,6 +312,7 @@ class Planner {
     }
     for (const Server& server : inventory().members()) {
       if (server.is_initial || !needs_install(server.host)) continue;
+      plan_.joining.insert(server.host);
       const std::string purpose = fmt::format("Start {}, and add it to the ensemble.", server.host);
       script_.add(purpose, script_.install(server));
       // It accepts a session only after it has the data. An earlier vote could cost the quorum.
@@ -333,7 +334,7 @@ class Planner {
 
   void add_user_steps() {
     for (const std::string& name : request_.clients) {
-      std::string create = script_.as_admin(fmt::format("create /{} '' {}", name, client_acl(name)));
+      std::string create = create_subtree(name);
       // A removal leaves the subtree.
       if (inventory().revocations.contains(name))
         create.insert(0, script_.as_admin(fmt::format("stat /{} >/dev/null 2>&1 || ", name)));
@@ -350,14 +351,17 @@ class Planner {
     return fmt::format("x509:CN={}:{}", name, plan_.inventory.is_isolated ? "cdrw" : "cdrwa");
   }
 
+  std::string create_subtree(const std::string& name) const {
+    return script_.as_admin(fmt::format("create /{} '' {}", name, client_acl(name)));
+  }
+
   void add_isolation_steps(const std::set<std::string>& clients) {
     for (const std::string& name : clients) {
       // A client that only scrapes metrics may never have got its node.
       script_.add(
           "Close each application's top-level node. This replaces its ACL, so add an entry for any other\n"
           "application that uses the node.",
-          script_.as_admin(fmt::format("setAcl /{} {} || ", name, client_acl(name))) +
-              script_.as_admin(fmt::format("create /{} '' {}", name, client_acl(name))));
+          script_.as_admin(fmt::format("setAcl /{} {} || ", name, client_acl(name))) + create_subtree(name));
     }
     script_.add_restarts(
         "Turn isolation on. The servers restart one at a time. An etcd port needs its users or its own\n"

@@ -43,6 +43,7 @@ struct Plan {
   bool changes_password = false;
   std::vector<Step> steps = {};
   std::vector<std::string> warnings = {};
+  std::set<std::string> joining = {};  // the hosts that the steps add to a running ensemble
 };
 
 // `before` is empty at the first run. A fault means that the request is invalid.

@@ -1,6 +1,7 @@
 // init: the command line and the output of client/init.
 #include <fmt/ranges.h>
 
+#include <chrono>
 #include <ctime>
 
 #include "client/init/apply.h"
@@ -85,9 +86,12 @@ shell::ExitCode run_init(shell::Shell& shell, const shell::Arguments& arguments)
                     "docs/security.md#a-first-ensemble-with-tls",
                     option));
   }
-  const auto applied = init::apply_plan(directory, *before, *plan, std::time(nullptr));
+  const std::time_t now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
+  const auto applied = init::apply_plan(directory, *before, *plan, now);
   if (!applied) return shell.fail(shell::ExitCode::refused, "init: " + applied.fault().message);
   for (const std::string& warning : applied->warnings) shell.complain(warning);
+  auto next = plan->steps.begin();
+  for (const std::string& note : applied->notes) next = plan->steps.insert(next, {note, {}}) + 1;
   show_init_result(shell.out(), *plan, *applied);
   return shell::ExitCode::ok;
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The files and messages of `paddock init`, without a server: init.py SERVER [test names]"""
 import json
+import re
 import shlex
 import shutil
 import subprocess
@@ -167,6 +168,72 @@ class Init(cases.ServerCase):
         self.assertIn("zk2:2281,zk4:2281\n", (self.prod / "clients/web/web.profile").read_text())
         config.write_text(edited.replace("server.3=zk3:2888:3888", "server.4 = zk4:2888:3888"))
         self.assertEqual(self.init()["warnings"], [])
+
+    def edit(self, hosts, name="zoo.cfg", old="", new="", **options):
+        """Replaces `old`, or else appends."""
+        for host in hosts.split():
+            path = self.prod / "servers" / host / name
+            text = path.read_text()
+            self.assertIn(old, text)
+            path.write_text(text.replace(old, new) if old else text + new, **options)
+
+    def config(self, host, name="zoo.cfg"):
+        return (self.prod / "servers" / host / name).read_text()
+
+    def test_an_added_server_gets_the_edits_that_all_members_share_however_they_are_written(self):
+        self.create()
+        self.edit("zk1 zk2 zk3", old="tickTime=2000\n", new="tickTime=500\n")
+        self.edit("zk1 zk2 zk3", old="paddock.hardening=strict\n", new="#\n")
+        self.edit("zk1 zk2 zk3", "admin.profile", ":8080", ":8081")
+        self.edit("zk1 zk2 zk3", "both-cas.pem", new=(self.prod / "admin/client.pem").read_text().split("KEY-----\n")[-1])
+        self.edit("zk1", new="jute.maxbuffer=1\njute.maxbuffer=4194304")
+        self.edit("zk2", new="  zookeeper.jute.maxbuffer : 4194304 \n", encoding="utf-16", newline="\r\n")
+        self.edit("zk3", new="# large \\\njute.maxbuffer 4194\\\n  304\n", encoding="utf-8-sig", newline="\r")
+        result = self.init("zk4", "zk5")
+        self.assertIn("prod/servers/zk5/zoo.cfg gets the other servers' edits: jute.maxbuffer, paddock.hardening, tickTime", result["notes"])
+        self.assertNotIn("does not get", str(result["warnings"]))
+        for words in ("zk4 zk5", "--renew", "--admin carol", "--observer zk6"):
+            self.init(*words.split())
+        for host in ("zk4", "zk5", "zk6"):
+            self.assertEqual(re.findall("(?m)^(?:tickTime|jute|paddock.hardening).*", self.config(host)), ["tickTime=500", "jute.maxbuffer=4194304"])
+            self.assertIn(f"paddock.ownServer={host}:", self.config(host))
+            self.assertRegex(self.config(host, "admin.profile"), f"(?s)server={host}:2281\n.*:8081")
+            self.assertEqual(self.config(host, "both-cas.pem"), self.config("zk1", "both-cas.pem"))
+
+    def test_edits_that_differ_are_named_without_their_values_until_the_added_server_has_its_own(self):
+        self.create()
+        self.edit("zk1 zk2", new="maxCnxns=500\n")
+        for host in ("zk1", "zk2", "zk3"):
+            self.edit(host, new=f"ssl.keyStore.password=secret-{host}\n")
+        for _ in range(2):
+            self.assertRegex(self.init("--observer", "zk4")["warnings"][0], r"zk4/zoo.cfg does not get these edits.*\n"
+                             r"  maxCnxns \(edited for zk1, zk2\)\n  ssl.keyStore.password \(edited for zk1, zk2, zk3\)$")
+            self.assertNotRegex(self.config("zk4"), "maxCnxns|secret-")
+        self.edit("zk4", new="maxCnxns=500\nssl.keyStore.password=own\n")
+        self.assertNotIn("zk4/zoo.cfg", str(self.init("--observer", "zk4")["warnings"]))
+        self.edit("zk1 zk2 zk3", new="maxClientCnxns=7\n")
+        self.assertRegex(self.init("--observer", "zk4")["warnings"][0], "zk4/zoo.cfg is kept, and lacks .*\n  maxClientCnxns$")
+
+    def test_an_added_server_inherits_no_former_user_or_password_and_not_the_address_of_a_single_member(self):
+        self.init("zk1", "--admin", "carol", "--reader", "bob")
+        self.edit("zk1", new="secureClientPortAddress=10.0.0.1\nmaxCnxns=500\n")
+        for words in ("--remove carol,bob", "--admin dan --isolate", "--revoke admin"):
+            self.init(*words.split())
+        self.assertIn("\n  secureClientPortAddress (edited for zk1)", self.init("zk2", "zk3")["warnings"][0])
+        self.assertNotRegex(self.config("zk2"), "carol|bob|10.0.0.1")
+        digest = re.search("digest-SHA256=(.*)", self.config("zk2", "install.conf"))[1]
+        for line in ("superUser.dan=CN=dan", f"superDigest={digest}", "paddock.isolation=true", "maxCnxns=500"):
+            self.assertIn(line + "\n", self.config("zk2"))
+
+    def test_a_replacement_a_returning_server_a_rebuild_and_an_interrupted_run_inherit_too(self):
+        self.create()
+        self.edit("zk1 zk3", new="maxCnxns=500\n")
+        for words in ("zk4 --remove zk2", "zk2", "n1 n2 n3 --remove zk1,zk2,zk3,zk4"):
+            self.init(*words.split())
+            self.assertIn("maxCnxns=500", self.config(words.split()[0]), words)
+        (self.prod / "servers/n3/zoo.cfg").unlink()
+        self.init()
+        self.assertIn("maxCnxns=500", self.config("n3"))
 
     def test_a_renewal_replaces_only_the_selected_and_unedited_certificates(self):
         self.create()

@@ -99,6 +99,12 @@ TEST_CASE_METHOD(Initialized, "a revocation covers a certificate from a clock th
   CHECK(is_revoked(ahead, "admin"));
 }
 
+TEST_CASE_METHOD(Initialized, "a server's renewed certificate begins later, also within a second") {
+  const auto first = valid_from(text("servers/zk1/server.pem"));
+  REQUIRE(run(renewal).ok());
+  CHECK(valid_from(text("servers/zk1/server.pem")) > first);
+}
+
 TEST_CASE_METHOD(Initialized, "the next run replaces the certificate of an interrupted revocation") {
   const std::string leaked = text("admin/client.pem");
   REQUIRE(run(revocation).ok());
