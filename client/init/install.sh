@@ -7,6 +7,7 @@
 # The first run copies the files to /etc/paddock, and keeps those that were there as NAME.~N~. A server without data is
 # started, unless --no-start is given. Later runs install the certificate, the revocations, the administrators and the
 # readers. Isolation, a new super password and a round of `paddock init --new-ca` are installed only while the server is stopped.
+# A working certificate is replaced only by a valid one that is newer or of a later round.
 # --restart drains and stops the server, installs everything, starts it, and waits until it serves.
 # --verify only checks that the host is ready for this round. A host gets a round only if all others have passed that.
 # --remove stops the server and deletes its secrets, but not its data.
@@ -15,8 +16,10 @@ etc=/etc/paddock
 secrets='server.pem session-secret super-password admin.profile'
 state=$etc/init-state # which ensemble, round and password this host has; release 0.5.0 wrote none
 revoked='revoked-certificates'
+users='init-users' # for each administrator and reader, the revocation that came with its last removal or admission
 
 say() { echo "$(uname -n): $*"; }
+warn() { say "warning: $*" >&2; }
 fail() { say "$@" >&2; exit 1; }
 as_service() { (cd / && runuser -u paddock -- "$@"); }
 as_super() { as_service paddock --profile $etc/admin.profile "$@"; }
@@ -62,23 +65,174 @@ configure() { # KEY VALUE
   [ "$after" = "$before" ] || put_text "$(stat -Lc %a $etc/zoo.cfg)" zoo.cfg "$after"
 }
 
-# The host keeps its entries, so an outdated copy of this directory admits no revoked key again.
-install_access() {
-  if [ -e $revoked ]; then
-    list=$(text_of $revoked) || fail "let the user paddock read $etc/$revoked, and run this again"
-    list=$(printf '%s\n' "$list" "$(cat $revoked)" | tr -d '\r\376\377' | LC_ALL=C awk '
-      { sub(/^\357\273\277/, "") }
-      NF && $1 !~ /^#/ && !($1 ~ /^[0-9]+$/ && $1 + 0 <= 253402300799 && $2 ~ /=/) {
-        print "warning: this line of the revocation list is invalid, and becomes a comment: " $0 | "cat >&2"
-        $0 = "# " $0
+# The host keeps its entries, so an outdated copy of this directory admits no revoked key again. Sets host_list to those entries.
+install_revocations() {
+  host_list=$(text_of $revoked) || fail "let the user paddock read $etc/$revoked, and run this again"
+  [ -e $revoked ] || return 0
+  list=$(printf '%s\n' "$host_list" "$(cat $revoked)" | tr '\r' '\n' | tr -d '\376\377' | LC_ALL=C awk '
+    { sub(/^\357\273\277/, "") }
+    $1 !~ /^#/ { # An append without a line end has run two entries together.
+      while (match($0, /=[^=]*[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9] [A-Z]+=/)) {
+        match(substr($0, 1, RSTART + RLENGTH - 1), / [A-Z]+=$/)
+        print substr($0, 1, RSTART - 11)
+        $0 = substr($0, RSTART - 10)
       }
-      NF && !seen[$0]++')
+    }
+    { print }' | LC_ALL=C awk '
+    NF && $1 !~ /^#/ && !($1 ~ /^[0-9]+$/ && $1 + 0 <= 253402300799 && $2 ~ /=/) {
+      print "warning: this line of the revocation list is invalid, and becomes a comment: " $0 | "cat >&2"
+      $0 = "# " $0
+    }
+    NF && !seen[$0]++')
+  put_text 644 $revoked "$list"
+  # One line that the server refuses would keep the whole list out of force.
+  while number=$(as_service paddockd --check $etc/zoo.cfg 2>&1 | sed -n "s/.*$revoked: line \([0-9]*\).*/\1/p" | grep -m 1 .); do
+    line=$(printf '%s\n' "$list" | LC_ALL=C sed -n "${number}p")
+    case $line in '' | '#'*) break ;; esac
+    printf '%s\n' "warning: this line of the revocation list is invalid, and becomes a comment: $line" >&2
+    list=$(printf '%s\n' "$list" | LC_ALL=C sed "${number}s/^/# /")
     put_text 644 $revoked "$list"
+  done
+  awk -v now="$(date +%s)" '$1 + 0 > now + 0 { print $2 }' $revoked | while read -r subject; do
+    warn "the new certificate of $subject works only later, because the clock of paddock init was ahead of this host's. Check both clocks"
+  done
+}
+
+# Prints the latest time of a name in a revocation list, or 0.
+revocation_time() { # NAME <LIST
+  tr -d '\r' | LC_ALL=C awk -v subject="CN=$1" '
+    BEGIN { time = 0 }
+    NF == 2 && $1 ~ /^[0-9]+$/ && tolower($2) == tolower(subject) && $1 + 0 > time + 0 { time = $1 }
+    END { print time }'
+}
+wanted_revocation() { if [ -e $revoked ]; then revocation_time "$1" <$revoked; else echo 0; fi; } # NAME
+has_key() { [ -n "$(text_of zoo.cfg | setting "\(zookeeper\.\)\?$1" -)" ]; }
+user_record() { text_of $users | awk -v key="$1" '$1 == key { print $2, $3 }'; } # KEY
+record_user() { # KEY removed|admitted TIME
+  [ "$(user_record "$1")" = "$2 $3" ] || put_text 644 $users "$(text_of $users | awk -v key="$1" '$1 != key' && echo "$*")"
+}
+
+# A removal revokes the name, and a directory that admits the name again still has the time of that revocation. Any other
+# time means a copy that does not know of the removal, even if that copy has revoked the name since.
+admit_user() { # KEY NAME
+  time=$(wanted_revocation "$2") record=$(user_record "$1")
+  if [ "${record% *}" = removed ]; then
+    removal=${record#* }
+  elif has_key "$1"; then
+    removal=0
+  else
+    removal=$(printf '%s\n' "$host_list" | revocation_time "$2") # release 0.6.0 kept no record
   fi
-  for name in $(wanted former-admins); do configure "X509AuthenticationProvider.superUser.$name" ''; done
-  for name in $(wanted admins); do configure "X509AuthenticationProvider.superUser.$name" "CN=$name"; done
-  for name in $(wanted former-readers); do configure "paddock.reader.$name" ''; done
-  for name in $(wanted readers); do configure "paddock.reader.$name" "CN=$name"; done
+  if [ "$removal" = 0 ] || [ "$removal" = "$time" ]; then
+    configure "$1" "CN=$2"
+    if [ "$removal" != 0 ] || [ "$time" -gt "0${record#* }" ]; then record_user "$1" admitted "$time"; fi
+  elif ! has_key "$1"; then
+    record_user "$1" removed "$removal"
+    warn "$2 was removed from this host, and stays out. Use the current copy of this directory.
+If this is the current copy, run the commands of \`paddock init DIR --remove $2\`, and then add $2 again"
+  fi
+}
+
+remove_user() { # KEY NAME
+  time=$(wanted_revocation "$2") record=$(user_record "$1")
+  if [ "${record% *}" = admitted ] && [ "$time" -le "${record#* }" ] && printf '%s\n' "$host_list" | grep -qFx "$time CN=$2" && has_key "$1"; then
+    warn "$2 stays, because this host has admitted $2 again after that removal. Use the current copy of this directory"
+    return
+  fi
+  if [ "${record% *}" = removed ]; then earlier=${record#* }; else earlier=$(printf '%s\n' "$host_list" | revocation_time "$2"); fi
+  [ "$time" -ge "$earlier" ] || has_key "$1" || time=$earlier
+  record_user "$1" removed "$time"
+  configure "$1" ''
+}
+
+install_users() {
+  for name in $(wanted former-admins); do remove_user "X509AuthenticationProvider.superUser.$name" "$name"; done
+  for name in $(wanted admins); do admit_user "X509AuthenticationProvider.superUser.$name" "$name"; done
+  for name in $(wanted former-readers); do remove_user "paddock.reader.$name" "$name"; done
+  for name in $(wanted readers); do admit_user "paddock.reader.$name" "$name"; done
+}
+
+# Prints a line for each certificate: its beginning and end as YYYYMMDDhhmmss in UTC, its issuer and its subject. The host
+# need not have openssl, so this walks the DER encoding (RFC 5280, section 4.1).
+certificates() { # <PEM
+  tr -d ' \t\r\000' | LC_ALL=C awk '
+    /-----ENDCERTIFICATE/ { print text }
+    { text = /-----BEGIN/ ? "" : text $0 }' | while read -r text; do
+    echo "$text" | base64 -d 2>/dev/null | od -An -v -tu1 | LC_ALL=C awk '
+      function enter(count) { # moves from a tag to its contents, and sets their size
+        size = byte[at + 1]; at += 2
+        if (size < 128) return
+        count = size - 128
+        for (size = 0; count > 0; count--) size = size * 256 + byte[at++]
+      }
+      function take(format, text) {
+        enter()
+        for (; size > 0 && at < bytes; size--) text = text sprintf(format, byte[at++])
+        return text
+      }
+      function time(text) {
+        text = take("%c"); sub(/Z$/, "", text)
+        return length(text) != 12 ? text : (substr(text, 1, 2) + 0 < 50 ? "20" : "19") text
+      }
+      { for (i = 1; i <= NF; i++) byte[bytes++] = $i + 0 }
+      END {
+        at = 0; enter()
+        if (at + size != bytes) exit
+        enter()
+        if (byte[at] == 160) take("%02x") # the version
+        take("%02x"); take("%02x")        # the serial number and the algorithm
+        issuer = take("%02x"); enter(); begins = time(); ends = time()
+        if ((begins ends) ~ /^[0-9]+$/ && length(begins ends) == 28) print begins, ends, issuer, take("%02x")
+      }'
+  done
+}
+
+# Prints "BEGINNING ISSUER" of a server's certificate, followed by the reason if it is not valid now.
+inspect() { # PEM CAS
+  own=$(printf '%s\n' "$1" | certificates | head -n 1)
+  case $own:$1 in ?*:*-----END*PRIVATE\ KEY-----*) ;; *) echo "0 none is damaged, or lacks its key" && return ;; esac
+  printf '%s\n' "$2" | certificates | awk -v own="$own" -v now="$(date -u +%Y%m%d%H%M%S)" '
+    function shown(t) { return substr(t, 1, 4) "-" substr(t, 5, 2) "-" substr(t, 7, 2) " " substr(t, 9, 2) ":" substr(t, 11, 2) " UTC" }
+    BEGIN { split(own, field) }
+    $4 "" == field[3] && (authority == "" || $1 < authority) { authority = $1 }
+    END {
+      begins = authority + 0 > field[1] + 0 ? authority : field[1]
+      print field[1], field[3], (field[2] + 0 <= now + 0 ? "expired on " shown(field[2]) : begins + 0 > now + 0 ? "is valid only from " shown(begins) : "")
+    }'
+}
+
+# Sets `flaw` to why the certificate of this directory is not valid, and `unfit` to why the host's must stay.
+judge_certificate() {
+  read -r new_begins new_issuer flaw <<END
+$(inspect "$(tr -d '\000' <server.pem)" "$(tr -d '\000' <servers-ca.pem)")
+END
+  read -r host_begins host_issuer host_flaw <<END
+$(inspect "$(text_of server.pem | tr -d '\000')" "$(text_of servers-ca.pem | tr -d '\000')")
+END
+  renew="paddock init DIR --renew $host"
+  case $flaw in
+    '') ;;
+    *damaged*) flaw="server.pem $flaw. Delete it, run \`$renew\`, and run this again" ;;
+    *) flaw="server.pem $flaw. Check the clocks here and on your machine, and use the current copy of this directory. Or run \`$renew\`, and run this again" ;;
+  esac
+  # The rounds need the certificate of the new CA, even if the host's is newer.
+  changes_ca=false
+  has_round || [ "$new_issuer" = "$host_issuer" ] || changes_ca=true
+  unfit=''
+  if [ -n "$flaw" ]; then
+    [ -n "$host_flaw" ] && { $changes_ca || [ "$new_begins" -ge "$host_begins" ]; } || unfit=$flaw
+  elif [ -z "$host_flaw" ] && ! $changes_ca && [ "$new_begins" -lt "$host_begins" ]; then
+    unfit="this host has a newer one. Use the current copy of this directory, or run \`$renew\`, and run this again"
+  fi
+}
+
+install_certificate() {
+  if [ -n "$unfit" ]; then
+    warn "the certificate is not installed, because $unfit"
+  else
+    put 600 server.pem $etc
+    [ -z "$flaw" ] || warn "$flaw"
+  fi
 }
 
 # A host on which somebody has set paddock.isolation keeps that value.
@@ -107,14 +261,16 @@ The server does not confirm its revocations and administrators. Read its log. If
   done
 }
 
+has_readers() { [ -n "$(wanted readers)" ] && has_key 'paddock\.reader\.[^=:]*'; }
+
 # Release 0.6.0 ignores isolation, and lets a reader write.
 confirm_isolation() {
-  [ "$(host_isolation)" = true ] || [ -n "$(wanted readers)" ] || return 0
+  [ "$(host_isolation)" = true ] || has_readers || return 0
   check_config
   checksum=$(echo "$report" | sed -n 's/^isolation: .* checksum //p')
   upgrade="Upgrade its packages, restart it, and run this again"
   [ -n "$checksum" ] || fail "this release of paddockd has neither isolation nor readers. $upgrade"
-  is_running && [ -n "$(wanted readers)" ] || return 0
+  is_running && has_readers || return 0
   deadline=$(($(date +%s) + 30))
   until status=$(as_super word 'srvr more' 2>&1) && echo "$status" | grep -q "^Isolation: .*$checksum"; do
     [ "$(date +%s)" -lt $deadline ] || fail "$status
@@ -152,6 +308,8 @@ install_round() {
   done
   store 644 $etc/init-cas.pem <both-cas.pem
   present=$(text_of session-secret)
+  # The other servers have dropped the secrets of a rotation whose end this host has missed.
+  [ "$host_rounds" -ge $((rounds - round)) ] || present=''
   case $((rounds % 3)) in
     1) list=$(echo "$present" && cat session-secret) ;;
     2) list=$(cat session-secret && echo && echo "$present") ;;
@@ -166,6 +324,21 @@ save_state() {
 }
 
 has_round() { [ "$host_rounds $rounds" = "0 0" ] || [ "$host_rounds $host_ca" = "$rounds $ca" ]; }
+has_missed_rounds() { [ "$host_rounds" -lt $((rounds - 1)) ]; }
+is_idle() { as_super word srvr 2>/dev/null | grep -q 'not currently serving'; }
+
+# Going back in the directory helps only if the other servers lack the round too. Otherwise it locks the administrator out.
+missed_round_advice() {
+  missed=$(((rounds - 2) % 3 + 1))
+  go_back="run the commands of: paddock init DIR --new-ca --round $missed"
+  if is_running && ! is_idle; then
+    echo "this host lacks round $missed. If the other servers have finished round $round, stop paddockd here, and run install.sh --restart. Otherwise $go_back"
+  elif [ -n "$unverified" ]; then
+    echo "this host lacks round $missed, and does not serve. Run install.sh --verify for $unverified, and then install.sh --restart for this host. If they lack that round too, $go_back"
+  else
+    echo "this host lacks round $missed, and does not serve. Run install.sh --restart for it"
+  fi
+}
 
 # Prints why the host cannot take the round of this directory now.
 round_obstacle() {
@@ -173,10 +346,12 @@ round_obstacle() {
     return
   elif [ "$host_rounds" -gt "$rounds" ]; then
     echo "this host has a later round of --new-ca than this directory. Use the current copy of the directory, or its next round"
-  elif [ "$host_rounds" -lt $((rounds - 1)) ]; then
-    # A stopped server has no sessions to lose, so it may skip rounds.
-    if [ "$option" = --verify ] || is_running || [ -n "$unverified" ]; then
-      echo "this host lacks round $(((rounds - 2) % 3 + 1)). Run the commands of: paddock init DIR --new-ca --round $(((rounds - 2) % 3 + 1))"
+  elif $changes_ca && [ -n "$unfit" ]; then
+    echo "round $round needs a valid certificate, but $unfit"
+  elif has_missed_rounds; then
+    # A server that is stopped or does not serve has no sessions to lose, so it may skip rounds.
+    if [ "$option" = --verify ] || [ -n "$unverified" ] || { is_running && ! { [ "$option" = --restart ] && is_idle; }; }; then
+      missed_round_advice
     fi
   elif [ "$host_ca" != "$(wanted previous-ca)" ] && { [ "$round" != 1 ] || [ "$host_rounds" != "$rounds" ]; }; then
     echo "this host has its CAs from another copy of this directory. Go on with that copy"
@@ -231,6 +406,8 @@ if [ -e $etc/servers-ca.pem ]; then
   [ "${ensemble:-$first_ca}" = "$(wanted ensemble)" ] || cmp -s servers-ca.pem $etc/servers-ca.pem ||
     fail "this host belongs to another ensemble. To reuse it, stop paddockd and move $etc away"
   installed=true config=$etc/zoo.cfg host_ca=${host_ca:-$first_ca}
+  # This comes first, so that no other fault of the host or the directory leaves a stolen key working.
+  case $option in --verify | --remove) ;; *) install_revocations ;; esac
   [ ! -e $state ] || host_rounds=$(recorded ca-rounds) host_password=$(recorded password-time)
   case $host_rounds:$host_password in :* | *: | *[!0-9:]*) fail "$state is damaged. Copy it from another server, and run this again" ;; esac
 fi
@@ -242,33 +419,38 @@ if $installed && [ -e "$data/myid" ] && ! cmp -s myid "$data/myid"; then
 If this host was installed from the wrong directory, first run that directory's install.sh --remove for this host"
 fi
 
+has_password=true
+[ "$password" -le "$host_password" ] || has_password=false
+
 case $option in
   --remove)
     $installed || fail "this ensemble is not installed here"
     ! systemctl --quiet is-enabled paddock-backup.timer || say "this host took the nightly backups; enable paddock-backup.timer on another"
     systemctl disable --now paddockd paddock-backup.timer
-    for file in $secrets servers-ca.pem $revoked init-cas.pem init-state; do rm -f "$etc/$file"; done
+    for file in $secrets servers-ca.pem $revoked init-cas.pem init-state $users; do rm -f "$etc/$file"; done
     say "stopped server $(cat myid); its data remains in $data"
     exit
     ;;
   --verify)
     $installed || fail "this ensemble is not installed here. Run install.sh without --verify, or remove this server"
+    judge_certificate
     obstacle=$(round_obstacle)
     [ -z "$obstacle" ] || fail "$obstacle"
     say "ready"
+    has_round || say "round $round of --new-ca still needs install.sh --restart"
+    $has_password || say "the new super password still needs install.sh --restart"
     exit
     ;;
 esac
 
-has_password=true
-[ "$password" -le "$host_password" ] || { has_password=false && find_digest; }
+$has_password || find_digest
 
 if ! $installed; then
   [ -z "$named" ] || [ "$option" = --no-start ] ||
     fail "these are the files of $host, but you have named $named. Use the directory $named, or the host $host.
 If that name does lead to $host, run this with --no-start first"
   named=${named:-$(other_member "$(uname -n)")}
-  [ -z "$named" ] || say "warning: these are the files of $host, but this machine has the name of $named. To undo this, use --remove" >&2
+  [ -z "$named" ] || warn "these are the files of $host, but this machine has the name of $named. To undo this, use --remove"
   old=$(for directory in "$data" "${log:-$data}"; do ls -d "$directory/paddock" "$directory/version-2" 2>/dev/null || :; done | sort -u)
   [ -z "$old" ] || fail "this host has the data of an earlier server. Stop that server, move these away, and run this again:
 $old"
@@ -284,32 +466,40 @@ $old"
   put 644 myid "$data" --backup=numbered
   for file in zoo.cfg backup.env both-cas.pem; do put 644 $file $etc --backup=numbered; done
   store 644 $etc/init-cas.pem <both-cas.pem
+  install_revocations
   # An edited zoo.cfg lacks later administrators, readers and passwords.
-  install_access
+  install_users
   install_isolation
   $has_password || install_password
   host_rounds=$rounds host_ca=$ca
   save_state
   put 644 servers-ca.pem $etc --backup=numbered
+  judge_certificate
+  [ -z "$flaw" ] || warn "$flaw"
 else
-  install_access
-  [ "$(wanted isolation):$(host_isolation)" != true:false ] || say "warning: isolation stays off, because $etc/zoo.cfg has paddock.isolation=false" >&2
+  install_users
+  [ "$(wanted isolation):$(host_isolation)" != true:false ] || warn "isolation stays off, because $etc/zoo.cfg has paddock.isolation=false"
+  judge_certificate
   obstacle=$(round_obstacle)
+  if is_running && has_missed_rounds && [ -z "$obstacle" ]; then
+    check_config
+    systemctl stop paddockd
+  fi
+  ! has_round || install_certificate
   if is_running; then
-    ! has_round || put 600 server.pem $etc
     systemctl reload paddockd
     confirm_access
   fi
   if [ -n "$obstacle" ]; then
     if [ "$option" = --restart ] || [ "$host_rounds" -ge "$rounds" ]; then fail "$obstacle"; fi
-    say "warning: the certificate is not installed, because $obstacle" >&2
+    warn "the certificate is not installed, because $obstacle"
   fi
   if is_running && [ "$option" != --restart ]; then
     confirm_isolation
     [ ! -e $revoked ] || say "installed the revocations"
     [ -z "$(wanted admins)" ] || say "installed the administrators"
-    [ -z "$(wanted readers)" ] || say "installed the readers"
-    ! has_round || say "installed the certificate"
+    ! has_readers || say "installed the readers"
+    ! has_round || [ -n "$unfit" ] || say "installed the certificate"
     has_round || [ -n "$obstacle" ] || say "the certificate and round $round of --new-ca need install.sh --restart"
     $has_password || say "the new super password needs install.sh --restart"
     ! lacks_isolation || say "isolation needs install.sh --restart"
@@ -328,9 +518,9 @@ If an outage is acceptable, stop paddockd, run install.sh without --restart, and
     systemctl stop paddockd
   fi
   $has_password || install_password
-  if [ -z "$obstacle" ]; then
-    has_round || install_round
-    put 600 server.pem $etc
+  if [ -z "$obstacle" ] && ! has_round; then
+    install_round
+    install_certificate
   fi
   save_state
   put 644 myid "$data"
