@@ -23,8 +23,7 @@ bool is_refusal(Errc code) {
 
 }  // namespace
 
-void CallQueue::submit(QueuedCall call) {
-  const auto added = std::make_shared<QueuedCall>(std::move(call));
+void CallQueue::submit(const std::shared_ptr<QueuedCall>& added) {
   added->bytes = shared_writes_.bytes_of(*added);
   auto& queue = added->is_ordered_write ? writes_ : calls_;
   const std::scoped_lock guard(mutex_);
@@ -90,7 +89,8 @@ CallQueue::Calls CallQueue::next_writes(bool may_share) {
   const std::scoped_lock guard(mutex_);
   previous.swap(running_writes_);
   for (auto call = previous.rbegin(); call != previous.rend(); ++call) {
-    (*call)->is_queued = !(*call)->op->is_done();
+    (*call)->claim.reset();
+    (*call)->is_queued = !(*call)->op->is_done() && !(*call)->claim.is_withdrawn();
     if ((*call)->is_queued) writes_.push_front(*call);
   }
   size_t bytes = 0;
@@ -179,6 +179,10 @@ void CallQueue::end_calls(const Calls& overdue) {
   bool is_abandoned = running_writes_.size() > 1;
   for (const CallPtr& call : running_writes_) {
     if (running_writes_.size() > 1 && must_end.contains(call)) {
+      if (call->claim.withdraw()) {
+        removed.push_back(call);
+        continue;
+      }
       call->op->finish(Error(Errc::unknown_outcome, call->name + " " + call->path +
                                                         ": no response arrived, so the write may or may not "
                                                         "happen"));

@@ -32,7 +32,7 @@ class CallQueue {
       : session_(session), max_threads_(max_threads), shared_writes_(chroot_bytes) {}
 
   // Does not block. If no thread can start for a call, that is its result.
-  void submit(QueuedCall call);
+  void submit(const std::shared_ptr<QueuedCall>& added);
 
  private:
   using CallPtr = std::shared_ptr<QueuedCall>;

@@ -293,7 +293,8 @@ void start_call(uint64_t handle, const OperationPtr& scope, const std::shared_pt
   }
   using Clock = std::chrono::steady_clock;
   const bool is_local = request.call == "status" || request.call.starts_with("watch");
-  QueuedCall queued;
+  const auto call = std::make_shared<QueuedCall>();
+  QueuedCall& queued = *call;
   queued.op = op;
   if (!is_local) queued.lock = lock;
   queued.name = request.call;
@@ -305,7 +306,7 @@ void start_call(uint64_t handle, const OperationPtr& scope, const std::shared_pt
   queued.run = [op, request = std::move(request)](const Connection& zk, const Timeout& remaining) {
     perform(op, zk, request, remaining);
   };
-  (is_local ? session.local_calls() : session.requests()).submit(std::move(queued));
+  (is_local ? session.local_calls() : session.requests()).submit(call);
 }
 
 // If Python has used OpenSSL before the library, as `import asyncio` does, exit() frees OpenSSL's state, and

@@ -7,6 +7,7 @@
 
 #include <paddock/paddock.h>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -18,6 +19,24 @@
 namespace paddock::python {
 
 class Operation;
+
+// Decides between the thread that sends a write in a shared transaction and the one that ends it early. Any
+// thread may use it.
+class SendClaim {
+ public:
+  // False if the write has been withdrawn.
+  bool begin_sending() { return change(State::waiting, State::sent); }
+  // After a failure that has certainly changed nothing.
+  void reset() { change(State::sent, State::waiting); }
+  // False if the write may be on its way.
+  bool withdraw() { return change(State::waiting, State::withdrawn) || is_withdrawn(); }
+  bool is_withdrawn() const { return state_ == State::withdrawn; }
+
+ private:
+  enum class State { waiting, sent, withdrawn };
+  bool change(State from, State to) { return state_.compare_exchange_strong(from, to); }
+  std::atomic<State> state_ = State::waiting;
+};
 
 struct QueuedCall {
   std::shared_ptr<Operation> op;
@@ -34,6 +53,7 @@ struct QueuedCall {
   bool creates_node = false;  // `writes` is one create or set, which creates its missing node and parents
   size_t bytes = 0;           // SharedWrites::bytes_of()
 
+  SendClaim claim;
   bool must_go_alone = false;  // it has failed a shared transaction; belongs to the thread that writes
 
   // The queue's mutex guards these.

@@ -58,12 +58,13 @@ size_t SharedWrites::bytes_of(const QueuedCall& call) const {
 }
 
 // The operations that the calls would send one after another. If `missing` is wrong, the transaction fails.
+// The calls count as sent from now on.
 SharedWrites::Transaction SharedWrites::transaction_of(const QueuedCalls& group,
                                                        std::set<std::string> missing) {
   Transaction transaction;
   std::set<std::string> checked;
   for (const auto& call : group) {
-    if (call->op->is_done()) continue;
+    if (call->op->is_done() || !call->claim.begin_sending()) continue;
     std::vector<WriteOp>& operations = transaction.operations;
     for (const std::string& node : call->lock_nodes) {
       if (checked.insert(node).second) operations.push_back(WriteOp::check(node));
@@ -135,6 +136,7 @@ bool SharedWrites::send(const Connection& zk, const QueuedCalls& group, const st
       if (&failed != transaction.calls.front()) missing_ = std::move(missing);
       return true;
     }
+    for (QueuedCall* call : transaction.calls) call->claim.reset();
     missing = write_batching::missing_nodes(zk, nodes_to_create(group), {kLookupTimeout, stop});
   }
 }
