@@ -159,6 +159,7 @@ class Rotation(KeysCase):
         self.start_shop()
         self.shell("paddock init other zk1")
         self.shell("ssh zk1 'cat >>/etc/paddock/both-cas.pem' <other/ca/clients-ca.pem")
+        self.intended_findings = {"cas_differ"}
         self.do(self.remove_an_application, self.replace_the_cas)
         self.shell(f"{AS_WEB} -s zk1:2281 --cert other/admin/client.pem ls /")
         self.assertIn("another ensemble", self.shell(install("zk1", "--restart", "other"), code=1))

@@ -34,6 +34,7 @@ class EnsembleCase(cases.ServerCase):
     """An operator's machine and three hosts with the packages. create() sets them up as the manual does."""
 
     has_packages = True
+    intended_findings = frozenset()  # health must report these
 
     def setUp(self):
         super().setUp()
@@ -111,7 +112,7 @@ class EnsembleCase(cases.ServerCase):
             output = self.shell("paddock -o json health", code=None)
             rows = [json.loads(line) for line in output.splitlines() if line.startswith('{"server"')]
             findings = {finding["what"] for row in rows for finding in row["findings"]}
-            if findings <= OF_THE_MACHINE and sorted(str(row.get("mode")) for row in rows) == wanted:
+            if findings - OF_THE_MACHINE == self.intended_findings and sorted(str(row.get("mode")) for row in rows) == wanted:
                 return next(row["server"].split(":")[0] for row in rows if row["mode"] == "leader")
             self.assertLess(time.monotonic(), deadline, output)
             time.sleep(0.5)
