@@ -43,6 +43,7 @@ std::string server_conflict(const cli::Profile& profile, const cli::Arguments& o
 bool replaces_subtree(const cli::Command& command, const cli::Arguments& arguments) {
   const std::string_view name = command.name;
   if (name == "delete") return arguments.has("-r");
+  if (name == "find") return arguments.has("-delete");
   if (name == "setAcl") return arguments.has("-R");
   if (name == "history") return arguments.count() == 2 && arguments.has("-r");  // purge
   if (name == "restore" || name == "etcd") return !arguments.has("--missing") && !arguments.has("--dry-run");

@@ -83,7 +83,7 @@ class ConflictingVariables(ProfileCase):
         self.environment["PADDOCK_SERVER"] = self.test
 
     def test_commands_warn_and_use_the_profile(self):
-        for line in ("get /app/db", "set /app x", "cp -r /app /copy", "mirror /app dir:saved", "lock job -- true"):
+        for line in ("get /app/db", "find /app", "set /app x", "cp -r /app /copy", "mirror /app dir:saved", "lock job -- true"):
             code, _, err = self.run_shell(*line.split())
             self.assertEqual(code, 0, err)
             self.assertIn(f"warning: PADDOCK_PROFILE selects {self.address} ", err)
@@ -94,7 +94,7 @@ class ConflictingVariables(ProfileCase):
         (self.directory / "empty").mkdir()
         lines = ("deleteall /app", "rmr /app", "rm -r /app", "mirror dir:empty /app", "cp -r --overwrite dir:empty /app",
                  "setAcl -R /app ip:192.0.2.1:r", "restore --at 0x100000001 --yes /app", "restore --from empty --yes",
-                 "history purge -r /app", "etcd restore --all-keys --at 1 --yes", "etcd import --yes none.db")
+                 "history purge -r /app", "find /app -delete", "etcd restore --all-keys --at 1 --yes", "etcd import --yes none.db")
         for line in lines:
             for code, _, err in (self.run_shell(*line.split()), self.run_shell(text=f"connect\n{line}\n")):
                 self.assertEqual(code, 2, line)
