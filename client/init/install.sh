@@ -77,6 +77,11 @@ install_revocations() {
         print substr($0, 1, RSTART - 11)
         $0 = substr($0, RSTART - 10)
       }
+      # The running server may still enforce an entry to which a comment was appended.
+      if (match($0, /[^=\\ \t][ \t]*#[ \t]/)) {
+        print substr($0, 1, RSTART)
+        $0 = substr($0, RSTART + RLENGTH - 2)
+      }
     }
     { print }' | LC_ALL=C awk '
     NF && $1 !~ /^#/ && !($1 ~ /^[0-9]+$/ && $1 + 0 <= 253402300799 && $2 ~ /=/) {

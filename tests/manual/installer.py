@@ -103,6 +103,17 @@ class OneServer(InstallerCase):
         for file in ("mail/client.pem", "shop/client.pem", "jobs/client.pem", "admin.pem"):
             self.assert_refused("zk1", f"leaked/{file}")
 
+    def test_an_entry_stays_in_force_although_a_comment_was_appended_to_its_line(self):
+        self.apply("prod zk1 --client web,shop")
+        server = self.hosts["zk1"]
+        server.run("printf '%s CN=shop' $(date +%s) >/etc/paddock/revoked-certificates")
+        self.assert_refused("zk1", "prod/clients/shop/client.pem")
+        kept = ["7 CN=C\\# app", "8 CN=#0c0161"]
+        server.run("cat >>/etc/paddock/revoked-certificates", typed="\n".join(["# leaked", "6 CN=old # gone", *kept, ""]))
+        self.assertNotIn("becomes a comment", self.apply("prod --revoke web"))
+        self.assert_refused("zk1", "prod/clients/shop/client.pem")
+        self.assertEqual(server.run("cat /etc/paddock/revoked-certificates").splitlines()[1:6], ["# leaked", "6 CN=old", "# gone", *kept])
+
     def test_an_outdated_copy_neither_brings_back_a_user_nor_removes_one_who_has_returned(self):
         def users():
             return sorted(re.findall(r"(?m)^(?:X509\w+\.superUser|paddock\.reader)\.(\w+)", self.hosts["zk1"].run(f"cat {CONFIG}")))
