@@ -28,7 +28,7 @@ std::optional<InstanceInfo> passing_instance(std::string_view data);
 // Puts a listing into the order that Connection::instances() promises.
 void sort_instances(std::vector<InstanceInfo>& instances);
 
-// What to register below `path`. Fails unless consumers would read exactly these values, and can connect.
+// Builds the record below `path`. Fails unless consumers would read exactly these values, and can connect.
 Result<recipes::ServiceInstance> instance_to_register(const std::string& path, const InstanceInfo& instance);
 
 }  // namespace paddock::facade

@@ -17,7 +17,7 @@
 namespace paddock::facade {
 namespace {
 
-// What the user can do about a registration at `node` that has failed with `err`.
+// Returns the remedy for a registration at `node` that has failed with `err`, or an empty string.
 std::string registration_remedy(const std::string& node, ErrorCode err) {
   if (err == ErrorCode::node_exists)
     return "another session has registered " + node + "; this one returns when that one leaves";

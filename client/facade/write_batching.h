@@ -1,4 +1,4 @@
-// What the Python package needs to send the writes of different locks as one transaction. A scope from
+// These calls let the Python package send the writes of different locks as one transaction. A scope from
 // LockScope::combined_with() cannot do that, because the end of any of its locks ends the wait of all.
 //
 // This interface is private. It is exported, but not installed, and changes together with

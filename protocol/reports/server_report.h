@@ -138,7 +138,7 @@ struct ServerReport {
   std::optional<std::vector<int64_t>> learners;  // of a leader: the servers that are synchronized with it
   std::vector<int64_t> observers;                // those of them that observe
   std::optional<Certificate> certificate;        // the one that expires first
-  // Of the ZooKeeper clients with a session, the one that expires first.
+  // The certificate that expires first among the ZooKeeper clients with a session.
   std::optional<ClientCertificate> client_certificate;
   PortsReport ports;
   std::optional<SharedSettings> settings;

@@ -171,7 +171,7 @@ UncheckedSettings unchecked_settings(const ServerReport& report, const std::vect
             "files."};
   }
   const SharedSettings& own = *report.settings;
-  // Of two servers that cannot be compared, the one that can be compared with fewer others is the cause.
+  // If two servers cannot be compared, the cause is the one that can be compared with fewer others.
   const auto unknowns = count_matches(own, all, match_passwords, Match::unknown);
   for (const ServerReport& other : all) {
     if (&other == &report || !other.settings || match_passwords(own, *other.settings) != Match::unknown ||

@@ -20,7 +20,7 @@ struct UncheckedSettings {
   std::string text;                // a sentence with the cause and the remedy; empty without parts
 };
 
-// What compare_shared_settings() could not compare for a server that has responded. That is no finding,
+// Returns the settings that could not be compared for a server that has responded. That is no finding,
 // because it is normal in a mixed ensemble, and in one without a session secret.
 UncheckedSettings unchecked_settings(const ServerReport& report, const std::vector<ServerReport>& all);
 

@@ -38,7 +38,7 @@ std::vector<std::string_view> split_unescaped(std::string_view text, char separa
   return parts;
 }
 
-// Of the two hexadecimal digits with which `text` begins.
+// Decodes the two hexadecimal digits at the start of `text`.
 std::optional<char> leading_hex_byte(std::string_view text) {
   const std::string_view digits = text.substr(0, 2);
   if (digits.size() < 2 || digits.find_first_not_of("0123456789abcdefABCDEF") != std::string_view::npos)
