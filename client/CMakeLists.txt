@@ -6,7 +6,6 @@ paddock_room(client/recipes PCH paddock_pch_asio
   LINKS client client/session protocol/base protocol/jute protocol/client protocol/services paddock_asio)
 paddock_room(client/four_letter PCH paddock_pch_asio LINKS client protocol/reports)
 paddock_room(client/cli PCH paddock_pch_asio LINKS client protocol/base protocol/config)
-paddock_room(client/tree PCH paddock_pch_asio LINKS client protocol/base protocol/client protocol/quorum protocol/services)
 paddock_large_units(client client_recipes)
 # In no header, so of no concern to those who install it.
 target_link_libraries(client_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
@@ -19,10 +18,7 @@ if(NOT PADDOCK_SANITIZE)  # a sanitizer's runtime is part of the program
   target_link_options(paddock_shared PRIVATE LINKER:-z,defs)
 endif()
 
-foreach(part bench shell init tools agent main python)
-  if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt")
-    add_subdirectory(${part})
-  endif()
-endforeach()
+add_subdirectory(program)
+add_subdirectory(python)
 # `cmake --install` and `import paddock` must work after a build of only the two programs.
 add_dependencies(paddock paddock_shared paddock_python)

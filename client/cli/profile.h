@@ -1,8 +1,8 @@
 // Profiles: text files with the servers, the TLS files and the login of one ensemble (docs/shell.md).
 //
 // Precedence: options, a selected profile, variables, the default profile. Which servers may get a profile's
-// secrets is decided in client/shell/profile_scope.h. A fault names the file and the line, and shows no
-// secret.
+// secrets is decided in client/program/shell/profile_scope.h. A fault names the file and the line, and shows
+// no secret.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,6 @@
-// Recognizes Consul's locks and sessions in the znodes that agents write (client/agent/layout.h), for the
-// tools that must not revert them. The base path is a setting of the agents, so these go by the data. Pure.
+// Recognizes Consul's locks and sessions in the znodes that agents write (client/program/agent/layout.h), for
+// the tools that must not revert them. The base path is a setting of the agents, so these go by the data.
+// Pure.
 #pragma once
 
 #include <array>

@@ -52,8 +52,9 @@ function(paddock_split_unoptimized target pattern)
 endfunction()
 
 # These modules parse configuration, render reports or wait for a server.
-set(lightly_optimized client client_agent client_agent_port client_cli client_four_letter client_recipes client_shell client_tools
-  client_init client_tree paddock_shared protocol_config protocol_gssapi protocol_http protocol_reports
+set(lightly_optimized client client_cli client_four_letter client_recipes client_program_agent client_program_agent_port
+  client_program_shell client_program_offline client_program_init client_program_tree
+  paddock_shared protocol_config protocol_gssapi protocol_http protocol_reports
   server_config server_config_settings server_confinement server_console server_etcd_entry)
 # These serve monitoring and logins, or read whole logs.
 set(moderately_optimized protocol_sasl server_admin server_admin_service server_inspect server_logging)
@@ -65,14 +66,14 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 else()
   # clang's -Og and -O1 save only a tenth of the time of -O2.
   list(APPEND lightly_optimized protocol_certs protocol_errands protocol_sasl server_admin server_admin_service server_recovery)
-  list(REMOVE_ITEM lightly_optimized client_agent)  # it serves Consul's API
+  list(REMOVE_ITEM lightly_optimized client_program_agent)  # it serves Consul's API
   paddock_optimize(O0 ${lightly_optimized})
   paddock_split_unoptimized(paddockd "/server/main/(commands/|startup/|ensemble/recovery_watch|main|reload|etcd_metrics)")
-  paddock_split_unoptimized(client_bench "/(lock_load|report)\\.cpp" client_bench)
+  paddock_split_unoptimized(client_program_bench "/(lock_load|report)\\.cpp" client_program_bench)
 endif()
 
 # The largest unit must fit into the memory that scripts/jobs allows for a compiler.
-target_compile_options(client_shell PRIVATE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-expand=30>)
+target_compile_options(client_program_shell PRIVATE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-expand=30>)
 
 # The linker keeps the first copy of a template or inline function, so the fully optimized modules must come first.
 function(paddock_link_first program)
@@ -82,7 +83,7 @@ endfunction()
 list(REMOVE_ITEM modules ${lightly_optimized} ${moderately_optimized})
 list(FILTER modules EXCLUDE REGEX "^client")
 paddock_link_first(paddockd paddock_asio ${modules})
-paddock_link_first(paddock paddock_asio client_bench client_session server_store znode protocol_client
+paddock_link_first(paddock paddock_asio client_program_bench client_session server_store znode protocol_client
   server_http server_net server_discovery protocol_services)
 
 # g++ and clang 14 give different linker names to some specializations of Asio's executors. A program that g++ compiles with

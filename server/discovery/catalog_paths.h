@@ -6,8 +6,8 @@
 //   <base>-known/nodes/NODE              a persistent copy of its node
 //
 // A copy is shown, as failed, only while its original does not exist. The agents write the copies
-// (client/agent/port/known_copies.h). Whoever removes a copy that may be shown also sets the data of its
-// parent. That mzxid is part of the index, and the parent's pzxid need not be, so that the copies of a
+// (client/program/agent/port/known_copies.h). Whoever removes a copy that may be shown also sets the data of
+// its parent. That mzxid is part of the index, and the parent's pzxid need not be, so that the copies of a
 // running agent wake no query.
 #pragma once
 

@@ -32,7 +32,7 @@
 #include <string_view>
 #include <vector>
 
-#include "client/bench/histogram.h"
+#include "client/program/bench/histogram.h"
 #include "protocol/jute/endian.h"
 #include "protocol/jute/writer.h"
 
@@ -244,7 +244,8 @@ class Generator {
     }
   }
 
-  // As in client/bench/clickhouse_source.h: five to ten operations, which keep the directories' sizes.
+  // As in client/program/bench/clickhouse_source.h: five to ten operations, which keep the directories'
+  // sizes.
   void write_multi(jute::Writer& out, const Session& session) {
     Table& table = *session.table;
     const uint32_t operations = 5 + below(6);

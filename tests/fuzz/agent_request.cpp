@@ -2,8 +2,8 @@
 // stored state, and as the data of a key and of a session.
 #include <variant>
 
-#include "client/agent/local_documents.h"
-#include "client/agent/responses.h"
+#include "client/program/agent/local_documents.h"
+#include "client/program/agent/responses.h"
 #include "protocol/base/paths.h"
 #include "protocol/services/consul_locks.h"
 #include "protocol/services/service_record.h"

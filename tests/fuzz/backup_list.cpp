@@ -1,7 +1,7 @@
 // The list of blocks of a backup. Writing the list that was read gives the same bytes.
 // The input is also parsed as the location of a backup.
-#include "client/shell/backups/backup.h"
-#include "client/shell/trees/place.h"
+#include "client/program/shell/backups/backup.h"
+#include "client/program/shell/trees/place.h"
 #include "tests/fuzz/fuzz_target.h"
 
 using namespace paddock;

@@ -1,6 +1,6 @@
 // The arguments of `paddock`, one per line. An accepted command gets what its table entry promises.
 #include "client/cli/help.h"
-#include "client/shell/command.h"
+#include "client/program/shell/command.h"
 #include "protocol/base/text.h"
 #include "tests/fuzz/fuzz_target.h"
 

@@ -2,7 +2,7 @@
 #include <string>
 #include <vector>
 
-#include "client/tools/etcd_backup_keys.h"
+#include "client/program/offline/etcd_backup_keys.h"
 #include "server/history/stamp_lookup.h"
 #include "tests/fuzz/fuzz_target.h"
 

@@ -1,5 +1,5 @@
 // What a service sends to a gRPC health check.
-#include "client/agent/grpc_health.h"
+#include "client/program/agent/grpc_health.h"
 
 #include "tests/fuzz/fuzz_target.h"
 

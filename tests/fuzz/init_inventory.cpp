@@ -1,6 +1,6 @@
 // The inventory of `paddock init`, and the names that it accepts.
-#include "client/init/files.h"
-#include "client/init/plan.h"
+#include "client/program/init/files.h"
+#include "client/program/init/plan.h"
 #include "fuzz_target.h"
 
 using namespace paddock;

@@ -1,5 +1,5 @@
 // A tree in JSON. An accepted tree has every parent before its children, and survives being written and read.
-#include "client/shell/trees/json_tree.h"
+#include "client/program/shell/trees/json_tree.h"
 
 #include <set>
 #include <tuple>

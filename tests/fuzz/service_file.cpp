@@ -1,5 +1,5 @@
 // A file of the agent's --config-dir, in HCL or JSON. It loads, or its error names one of its lines.
-#include "client/agent/local_documents.h"
+#include "client/program/agent/local_documents.h"
 #include "protocol/base/text.h"
 #include "protocol/config/text_file.h"
 #include "tests/fuzz/fuzz_target.h"

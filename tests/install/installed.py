@@ -134,7 +134,7 @@ class Installed(cases.ServerCase):
         root = self.prefix / "include" / "paddock"
         headers = sorted(root.rglob("*.h"))
         self.assertIn(root / "client" / "recipes" / "lock.h", headers)
-        self.assertFalse((root / "client" / "shell").exists())
+        self.assertFalse((root / "client" / "program").exists())
         missing = [f"{header.relative_to(root)}: {name}" for header in headers
                    for name in re.findall(r'^#include "(.*)"', header.read_text(), re.MULTILINE)
                    if not (header.parent / name).exists()]

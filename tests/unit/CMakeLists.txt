@@ -8,10 +8,11 @@ function(paddock_sanitized_test sanitizer name)
 endfunction()
 
 # One program per room, mirroring the tree: tests/unit/<room>/*_test.cpp, '/' of the room written as '_'.
+# The names omit the directory `program`.
 # THREADS: the room starts some, or lends itself to them. The others do their work in the caller's thread.
 function(paddock_unit_test room)
   cmake_parse_arguments(ARG "THREADS" "" "LINKS" ${ARGN})
-  string(REPLACE "/" "_" name "${room}")
+  string(REGEX REPLACE "/(program/)?" "_" name "${room}")
   file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cpp")
   if(sources)
     paddock_test(NAME ${name} LABELS unit SOURCES ${sources} LINKS ${room} tests/files ${ARG_LINKS})
@@ -67,8 +68,8 @@ paddock_unit_test(server/etcd/port THREADS)
 paddock_unit_test(server/store THREADS LINKS tests/records tests/disks)
 paddock_unit_test(server/inspect LINKS tests/records tests/disks)
 paddock_unit_test(server/discovery)
-paddock_unit_test(client/agent)
-paddock_unit_test(client/init)
+paddock_unit_test(client/program/agent)
+paddock_unit_test(client/program/init)
 paddock_unit_test(server/logging)
 paddock_unit_test(server/config)
 paddock_unit_test(server/confinement)
@@ -80,10 +81,10 @@ paddock_unit_test(server/net THREADS LINKS server/peer_identity tests/certs test
 paddock_unit_test(client/session THREADS)
 paddock_unit_test(client THREADS LINKS tests/certs tests/names)
 paddock_unit_test(client/recipes THREADS)
-paddock_unit_test(client/shell)
-paddock_unit_test(client/tree)
-paddock_unit_test(client/bench)
-paddock_unit_test(client/tools LINKS tests/records)
+paddock_unit_test(client/program/shell)
+paddock_unit_test(client/program/tree)
+paddock_unit_test(client/program/bench)
+paddock_unit_test(client/program/offline LINKS tests/records)
 paddock_unit_test(tests/registers)
 set_tests_properties(server_store PROPERTIES COST 500)  # the longest one starts early
 
@@ -121,14 +122,15 @@ paddock_wrong_arrow(peer_identity_to_net server/peer_identity server/net/stream.
 paddock_wrong_arrow(net_to_replica server/net server/replica/replica.h)
 paddock_wrong_arrow(client_to_server client/session server/zab/engine.h)
 # Linking the module `client` exposes every directory below it, so the compiler cannot check these.
-foreach(module cli tree)
-  paddock_add_test(NAME wrong_arrow_${module}_to_shell WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/client/${module}"
-    COMMAND sh -c "grep -rnE '^#include .client/(shell|tools|bench|agent)/' . && exit 1 || test $? -eq 1")
+foreach(path cli program/tree)
+  cmake_path(GET path FILENAME module)
+  paddock_add_test(NAME wrong_arrow_${module}_to_shell WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/client/${path}"
+    COMMAND sh -c "grep -rnE '^#include .client/program/(shell|offline|bench|agent)/' . && exit 1 || test $? -eq 1")
   set_tests_properties(wrong_arrow_${module}_to_shell PROPERTIES LABELS unit)
 endforeach()
-paddock_wrong_arrow(shell_to_inspect client/shell server/inspect/log_walk.h)
-paddock_wrong_arrow(agent_to_sockets client/agent server/http/http_server.h)
-paddock_wrong_arrow(init_to_shell client/init client/shell/shell.h)
+paddock_wrong_arrow(shell_to_inspect client/program/shell server/inspect/log_walk.h)
+paddock_wrong_arrow(agent_to_sockets client/program/agent server/http/http_server.h)
+paddock_wrong_arrow(init_to_shell client/program/init client/program/shell/shell.h)
 paddock_wrong_arrow(protocol_to_znode protocol/txn znode/state.h)
 
 if(NOT PADDOCK_HAS_DNS)

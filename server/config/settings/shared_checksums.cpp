@@ -15,7 +15,7 @@
 namespace paddock {
 namespace {
 
-// The name that client/init/certificates.cpp gives it, followed by a random suffix.
+// The name that client/program/init/certificates.cpp gives it, followed by a random suffix.
 constexpr std::string_view kServersCaOfInit = "CN=Paddock servers CA ";
 
 std::string keyed_checksum(std::string_view key, std::string_view text) {

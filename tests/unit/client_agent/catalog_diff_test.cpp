@@ -1,4 +1,4 @@
-#include "client/agent/catalog_diff.h"
+#include "client/program/agent/catalog_diff.h"
 
 #include <catch2/catch.hpp>
 #include <random>

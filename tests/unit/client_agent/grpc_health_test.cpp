@@ -1,4 +1,4 @@
-#include "client/agent/grpc_health.h"
+#include "client/program/agent/grpc_health.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
-#include "client/agent/local_services.h"
+#include "client/program/agent/local_services.h"
 
 #include <catch2/catch.hpp>
 
-#include "client/agent/local_documents.h"
+#include "client/program/agent/local_documents.h"
 #include "protocol/services/service_record.h"
 
 namespace paddock::agent {

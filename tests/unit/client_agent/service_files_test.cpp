@@ -1,4 +1,4 @@
-#include "client/agent/service_files.h"
+#include "client/program/agent/service_files.h"
 
 #include <catch2/catch.hpp>
 

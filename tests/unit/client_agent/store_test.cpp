@@ -1,12 +1,12 @@
-#include "client/agent/store.h"
+#include "client/program/agent/store.h"
 
 #include <catch2/catch.hpp>
 #include <deque>
 #include <random>
 
-#include "client/agent/deletion.h"
-#include "client/agent/expiry.h"
-#include "client/agent/fences.h"
+#include "client/program/agent/deletion.h"
+#include "client/program/agent/expiry.h"
+#include "client/program/agent/fences.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::agent {

@@ -1,4 +1,4 @@
-#include "client/bench/clickhouse_source.h"
+#include "client/program/bench/clickhouse_source.h"
 
 #include <catch2/catch.hpp>
 #include <set>

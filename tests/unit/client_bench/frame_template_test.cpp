@@ -1,8 +1,8 @@
-#include "client/bench/frame_template.h"
+#include "client/program/bench/frame_template.h"
 
 #include <catch2/catch.hpp>
 
-#include "client/bench/request_source.h"
+#include "client/program/bench/request_source.h"
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
 

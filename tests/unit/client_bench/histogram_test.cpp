@@ -1,4 +1,4 @@
-#include "client/bench/histogram.h"
+#include "client/program/bench/histogram.h"
 
 #include <catch2/catch.hpp>
 #include <memory>

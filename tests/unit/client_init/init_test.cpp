@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <map>
 
-#include "client/init/apply.h"
+#include "client/program/init/apply.h"
 #include "tests/files/temporary_directory.h"
 
 namespace paddock::client::init {

@@ -1,4 +1,4 @@
-#include "client/shell/backups/admin_address.h"
+#include "client/program/shell/backups/admin_address.h"
 
 #include <catch2/catch.hpp>
 

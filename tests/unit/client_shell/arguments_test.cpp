@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 
 #include "client/cli/parse.h"
-#include "client/shell/commands/create_arguments.h"
-#include "client/shell/input/words.h"
+#include "client/program/shell/commands/create_arguments.h"
+#include "client/program/shell/input/words.h"
 
 namespace paddock::client::shell {
 namespace {

@@ -1,8 +1,8 @@
-#include "client/shell/backups/backup_catalog.h"
+#include "client/program/shell/backups/backup_catalog.h"
 
 #include <catch2/catch.hpp>
 
-#include "client/shell/backups/admin_discovery.h"
+#include "client/program/shell/backups/admin_discovery.h"
 
 namespace paddock::client::shell {
 namespace {

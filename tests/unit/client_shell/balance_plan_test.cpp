@@ -1,4 +1,4 @@
-#include "client/shell/ensemble/balance_plan.h"
+#include "client/program/shell/ensemble/balance_plan.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,10 +1,10 @@
-#include "client/shell/command.h"
+#include "client/program/shell/command.h"
 
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "client/shell/commands/transaction_parser.h"
-#include "client/shell/input/completion.h"
+#include "client/program/shell/commands/transaction_parser.h"
+#include "client/program/shell/input/completion.h"
 
 namespace paddock::client::shell {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/shell/ensemble/config_text.h"
+#include "client/program/shell/ensemble/config_text.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "client/shell/history/deletion_search.h"
+#include "client/program/shell/history/deletion_search.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,9 +1,9 @@
-#include "client/shell/trees/tree_drawing.h"
+#include "client/program/shell/trees/tree_drawing.h"
 
 #include <catch2/catch.hpp>
 
-#include "client/shell/commands/pattern.h"
-#include "client/shell/trees/usage.h"
+#include "client/program/shell/commands/pattern.h"
+#include "client/program/shell/trees/usage.h"
 
 namespace paddock::client::shell {
 namespace {

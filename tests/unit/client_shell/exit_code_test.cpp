@@ -1,8 +1,8 @@
-#include "client/shell/exit_code.h"
+#include "client/program/shell/exit_code.h"
 
 #include <catch2/catch.hpp>
 
-#include "client/shell/output/progress.h"
+#include "client/program/shell/output/progress.h"
 
 namespace paddock::client::shell {
 

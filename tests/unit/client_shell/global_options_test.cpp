@@ -2,8 +2,8 @@
 
 #include "client/cli/help.h"
 #include "client/cli/suggestion.h"
-#include "client/shell/command.h"
-#include "client/shell/input/completion.h"
+#include "client/program/shell/command.h"
+#include "client/program/shell/input/completion.h"
 
 namespace paddock::client::shell {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/shell/output/hexdump.h"
+#include "client/program/shell/output/hexdump.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "client/shell/trees/json_tree_parser.h"
+#include "client/program/shell/trees/json_tree_parser.h"
 
 #include <catch2/catch.hpp>
 

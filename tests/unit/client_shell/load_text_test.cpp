@@ -1,4 +1,4 @@
-#include "client/shell/ensemble/load_text.h"
+#include "client/program/shell/ensemble/load_text.h"
 
 #include <catch2/catch.hpp>
 

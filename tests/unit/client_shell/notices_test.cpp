@@ -1,4 +1,4 @@
-#include "client/shell/input/notices.h"
+#include "client/program/shell/input/notices.h"
 
 #include <poll.h>
 

@@ -2,8 +2,8 @@
 
 #include "client/cli/connect.h"
 #include "client/cli/parse.h"
-#include "client/shell/command.h"
-#include "client/shell/input/words.h"
+#include "client/program/shell/command.h"
+#include "client/program/shell/input/words.h"
 
 namespace paddock::client::shell {
 namespace {

@@ -1,8 +1,8 @@
-#include "client/shell/output/output.h"
+#include "client/program/shell/output/output.h"
 
 #include <catch2/catch.hpp>
 
-#include "client/shell/output/json_forms.h"
+#include "client/program/shell/output/json_forms.h"
 
 namespace paddock::client::shell {
 namespace {

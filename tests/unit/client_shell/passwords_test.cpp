@@ -1,4 +1,4 @@
-#include "client/shell/input/passwords.h"
+#include "client/program/shell/input/passwords.h"
 
 #include <catch2/catch.hpp>
 

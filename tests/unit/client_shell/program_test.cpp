@@ -1,4 +1,4 @@
-#include "client/shell/programs/program.h"
+#include "client/program/shell/programs/program.h"
 
 #include <catch2/catch.hpp>
 #include <csignal>

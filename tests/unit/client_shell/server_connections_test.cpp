@@ -1,4 +1,4 @@
-#include "client/shell/ensemble/server_connections.h"
+#include "client/program/shell/ensemble/server_connections.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,10 +1,10 @@
-#include "client/shell/output/text_forms.h"
+#include "client/program/shell/output/text_forms.h"
 
 #include <catch2/catch.hpp>
 #include <cstdlib>
 #include <ctime>
 
-#include "client/shell/commands/quota_text.h"
+#include "client/program/shell/commands/quota_text.h"
 
 namespace paddock::client::shell {
 

@@ -1,4 +1,4 @@
-#include "client/shell/trees/directory_tree.h"
+#include "client/program/shell/trees/directory_tree.h"
 
 #include <unistd.h>
 
@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "client/shell/trees/json_tree.h"
-#include "client/shell/trees/place.h"
+#include "client/program/shell/trees/json_tree.h"
+#include "client/program/shell/trees/place.h"
 #include "tests/files/temporary_directory.h"
 
 namespace paddock::client::shell {

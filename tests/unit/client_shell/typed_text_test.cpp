@@ -1,4 +1,4 @@
-#include "client/shell/input/typed_text.h"
+#include "client/program/shell/input/typed_text.h"
 
 #include <bit>
 #include <catch2/catch.hpp>

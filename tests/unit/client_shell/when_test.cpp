@@ -1,4 +1,4 @@
-#include "client/shell/input/when.h"
+#include "client/program/shell/input/when.h"
 
 #include <catch2/catch.hpp>
 #include <cstdlib>

@@ -1,4 +1,4 @@
-#include "client/shell/input/words.h"
+#include "client/program/shell/input/words.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "client/shell/input/working_path.h"
+#include "client/program/shell/input/working_path.h"
 
 #include <catch2/catch.hpp>
 

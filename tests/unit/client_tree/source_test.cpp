@@ -1,4 +1,4 @@
-#include "client/tree/source.h"
+#include "client/program/tree/source.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

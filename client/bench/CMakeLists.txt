@@ -1,2 +1,0 @@
-paddock_room(client/bench PCH paddock_pch_asio
-  LINKS client client/recipes protocol/base protocol/errands protocol/jute protocol/client nlohmann_json::nlohmann_json)

@@ -1,0 +1,289 @@
+// cp and mirror: trees from one place to another.
+#include <algorithm>
+#include <filesystem>
+
+#include "client/program/shell/output/output_file.h"
+#include "client/program/shell/output/progress.h"
+#include "client/program/shell/trees/directory_tree.h"
+#include "client/program/shell/trees/endpoint.h"
+#include "client/program/shell/trees/json_tree.h"
+#include "client/program/shell/trees/path_list.h"
+#include "client/program/tree/apply.h"
+#include "protocol/base/paths.h"
+#include "protocol/base/text.h"
+
+namespace paddock::client::shell {
+namespace {
+
+constexpr FlagSpec kAclFlag{"-a", "", "also copy the ACLs"};
+constexpr FlagSpec kCopyHeldFlag{"--include-held", "",
+                                 "also write Consul's held keys and sessions; this can break locks"};
+constexpr std::string_view kOverlap = "one of the two paths is inside the other";
+
+bool is_node(const Place& place) {
+  return place.kind == Place::Kind::here || place.kind == Place::Kind::elsewhere;
+}
+
+// A copy below its source would never end, and a mirror would delete what it reads. This goes by names only.
+bool overlap(const Place& from, const Place& to) {
+  return is_node(from) && from.kind == to.kind && from.servers == to.servers &&
+         (is_at_or_below(to.path, from.path) || is_at_or_below(from.path, to.path));
+}
+
+// The spelling of the location that the user has probably meant, or nothing.
+std::string intended_location(const std::string& typed, bool is_at_root) {
+  const std::string lower = to_lower(typed);
+  const std::string first = lower.substr(0, lower.find('/'));
+  if (const size_t colon = first.find(':'); colon != std::string::npos) {
+    const std::string prefix = first.substr(0, colon), rest = typed.substr(colon + 1);
+    if (prefix == "json" || prefix == "file") return "json:" + rest;
+    if (prefix == "dir") return "dir:" + rest;
+    if (rest.starts_with("//")) return "zk:" + rest;
+    if (prefix == "zk" && rest.find_first_of("0123456789") != 0)
+      return (rest.starts_with('/') ? "zk:/" : "zk://") + rest;
+    if (first.ends_with(':')) return "zk://" + prefix + ":2181" + rest;
+    if (first[first.find_last_not_of("0123456789")] == ':') return "zk://" + typed;
+  }
+  const bool is_number = first.find_first_not_of("0123456789.") == std::string::npos;
+  if (const auto dots = std::ranges::count(first, '.'); is_number ? dots == 3 : dots >= 2 && first != lower)
+    return "zk://" + typed;
+  for (const char* suffix :
+       {".json", ".jsonl", ".yaml", ".yml", ".txt", ".xml", ".bak", ".dump", ".tar", ".gz", ".tgz", ".zip"}) {
+    if (lower.ends_with(suffix)) return "json:" + typed;
+  }
+  if (typed == "-") return "json:-";
+  // After cd, "./" and "../" are the usual way to name a znode.
+  const bool is_local =
+      first == "~" || (is_at_root && (first == "." || first == ".." || typed.ends_with('/')));
+  return is_local ? "dir:" + typed : "";
+}
+
+bool is_world_readable(const std::string& name) {
+  using std::filesystem::perms;
+  std::error_code err;
+  std::filesystem::path path = std::filesystem::canonical(name, err);
+  if (!err && std::filesystem::is_other(path, err)) return false;  // a FIFO or a device keeps nothing
+  for (perms needed = perms::others_read; !err; needed = perms::others_exec, path = path.parent_path()) {
+    if ((std::filesystem::status(path, err).permissions() & needed) == perms::none) break;
+    if (!path.has_relative_path()) return true;
+  }
+  return false;
+}
+
+// Scripts only get the warning, because they may mean that znode.
+bool confirm_destination(Shell& shell, const std::string& typed, const Place& to) {
+  if (to.kind != Place::Kind::here || typed.starts_with('/')) return true;
+  const std::string intended = intended_location(typed, shell.here() == "/");
+  if (intended.empty()) return true;
+  shell.complain(fmt::format("Warning: {} is the znode {} on this server. For {}, write {}", typed, to.path,
+                             intended.starts_with("zk:") ? "another server" : "an export", intended));
+  if (!shell.options().interactive || shell.options().zkcli_paths) return true;
+  std::string answer;
+  return shell.read_line("Copy to that znode? Type yes: ", answer) && answer == "yes";
+}
+
+// An export skips nothing.
+tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& to, bool acls, auto&& sink) {
+  tree::Tally masked;
+  bool has_secrets = false;
+  tree::Error error = source([&](tree::Node&& node) {
+    const bool is_written = node.state != tree::State::omitted;
+    if (is_written && tree::adds_readers(node.acl, tree::open_acl())) has_secrets = true;
+    if (!acls && to.kind == Place::Kind::json) node.acl.clear();
+    if (acls && is_written && tree::has_masked_digest(node.acl)) masked.add(tree::path_in("/", node.path));
+    return reported(sink.put(node));
+  });
+  if (!error) error = reported(sink.finish());
+  if (!error && masked.count > 0) {
+    shell.complain("Warning: -a cannot load the masked digests of " + masked.text() +
+                   ". Export with a login that has ADMIN there (--digest)");
+  }
+  tree::Report report = sink.counts();
+  if (has_secrets && report.created + report.changed > 0 && is_world_readable(to.path)) {
+    shell.complain("Warning: all users of this machine can read data that ACLs protect in " + to.path +
+                   ". Use chmod go-rwx, and export with umask 077");
+  }
+  report.error = std::move(error);
+  return report;
+}
+
+// Names each skip, and the ways out. It then adds the `unread` paths, which the source has already named.
+ExitCode show_copy_skips(Shell& shell, std::vector<tree::Skip>& skips, const std::vector<std::string>& unread,
+                         const tree::Policy& policy) {
+  using Why = tree::Skip::Reason;
+  show_skips(shell, skips);
+  const auto has = [&](Why reason) { return std::ranges::count(skips, reason, &tree::Skip::reason) > 0; };
+  if (has(Why::masked))
+    shell.complain("To copy masked ACLs, read the source with a login that has ADMIN. Or omit -a");
+  if (has(Why::held) || has(Why::sessions))
+    shell.complain("--include-held also writes Consul's keys and sessions, and can break locks");
+  if (has(Why::occupied) || has(Why::undeletable) || has(Why::changed))
+    shell.complain("Stop the clients that use these nodes, and run the command again");
+  if (has(Why::omitted) || has(Why::system))
+    shell.complain("To change a node that the source omits or that the servers own, name it directly");
+  for (const std::string& relative : unread) {
+    std::string path = tree::path_in(policy.root, relative);
+    if (std::ranges::count(skips, path, &tree::Skip::path) == 0)
+      skips.push_back({Why::omitted, std::move(path)});
+  }
+  const tree::Shortfall shortfall = tree::shortfall_of(skips, policy);
+  const ExitCode code = exit_code_after(shortfall);
+  if (code != ExitCode::refused) return code;
+  return shell.fail(code, fmt::format("The copy is incomplete: {} skipped", shortfall.nodes));
+}
+
+ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, tree::Policy policy) {
+  Endpoint source_end(shell, from);
+  Endpoint destination(shell, to);
+  if (const ExitCode code = source_end.open(); code != ExitCode::ok) return code;
+  if (const ExitCode code = destination.open(); code != ExitCode::ok) return code;
+  const bool other_servers = from.kind != to.kind || from.servers != to.servers;
+  if (recursive && is_node(from) && is_node(to) && other_servers &&
+      overlap(source_end.seat(), destination.seat()))
+    return shell.wrong_usage(kOverlap);
+  SourceOptions options{.recursive = recursive, .acls = policy.acls, .prefers_acls = true};
+  options.rules.for_server = is_node(to);
+  // An export fails instead, because it would later load as a whole one.
+  std::vector<std::string> unread;
+  if (is_node(to)) options.unread = &unread;
+  // A mirror would delete a parent that the file lacks.
+  if (is_node(to) && !policy.deletes) {
+    options.rules.destination_has = [&](const std::string& path) {
+      return static_cast<bool>(destination.seat().zk.exists(tree::path_in(to.path, path)));
+    };
+  }
+  PathList without_acl;
+  bool has_sequential = false;
+  int64_t lost_children = 0;  // that the source has had, and that the copy does not create
+  const tree::Source source = [&](const tree::Take& take) {
+    Progress progress("copied", 0);
+    return source_end.source(options)([&](tree::Node&& node) {
+      if (!recursive && !node.path.empty()) return tree::Error();
+      if (node.state != tree::State::omitted) {
+        progress.add(1);
+        if (policy.acls && node.acl.empty())
+          without_acl.add(is_node(to) ? tree::path_in(to.path, node.path) : node.path);
+        has_sequential = has_sequential || has_sequence_suffix(node.path);
+        if (node.has_stat) lost_children += node.counter - (node.path.empty() ? 0 : 1);
+      }
+      return take(std::move(node));
+    });
+  };
+  tree::Report report;
+  if (is_node(to)) {
+    TreeSession session(destination.seat().zk);
+    policy.root = to.path;
+    policy.chroot = destination.seat().chroot;
+    report = tree::copy_tree(session, source, policy);
+  } else if (to.kind == Place::Kind::json) {
+    report = export_tree(shell, source, to, policy.acls, JsonSink(shell, to.path));
+  } else {
+    report = export_tree(
+        shell, source, to, policy.acls,
+        DirectorySink(shell, to.path, {policy.overwrites, policy.deletes, policy.acls, recursive}));
+  }
+  // The new nodes among them have a warning of their own.
+  if (without_acl.count() > report.inherited.count) {
+    shell.complain("Warning: the source records no ACL for " + without_acl.text() +
+                   ". Existing nodes keep theirs. To record the ACLs, export with -a");
+  }
+  if (report.exposed.count > 0) {
+    shell.complain("Warning: protected data is now readable by others in " + report.exposed.text() +
+                   (policy.acls ? ". -a has replaced the ACLs" : ". To copy the ACLs too, use -a"));
+  }
+  if (report.inherited.count > 0) {
+    shell.complain("Warning: the source has no ACL for " + report.inherited.text() +
+                   ", so the parent's ACL was used. Check it with getAcl");
+  }
+  const ExitCode code = show_copy_skips(shell, report.skips, unread, policy);
+  if (report.closed.count > 0)
+    shell.complain("A temporary ACL remains on " + report.closed.text() + ". mirror -a replaces it");
+  if (report.error) return report_error(shell, report.error);
+  const std::string summary = fmt::format("{} created, {} changed, {} unchanged, {} deleted", report.created,
+                                          report.changed, report.unchanged, report.deleted);
+  if (code == ExitCode::not_permitted) return shell.fail(code, "The copy is incomplete: " + summary);
+  if (recursive && (has_sequential || lost_children > 0)) {
+    shell.complain(
+        "Sequence counters and versions are not copied, so sequential nodes may get used numbers again. "
+        "`paddock import` keeps them");
+  }
+  if (to.kind == Place::Kind::json && to.path == "-") return code;  // the result is the tree
+  Json result = {{"created", report.created},
+                 {"changed", report.changed},
+                 {"unchanged", report.unchanged},
+                 {"deleted", report.deleted}};
+  if (!report.skips.empty()) result["skipped"] = report.skips.size();
+  shell.out().show(summary, result);
+  return code;
+}
+
+ExitCode copy_command(Shell& shell, const Arguments& arguments, bool recursive, tree::Policy policy) {
+  if (const ExitCode code = check_places(shell, arguments, PathUse::change); code != ExitCode::ok)
+    return code;
+  const auto from = Place::parse(arguments.at(0), shell.here());
+  if (!from) return shell.wrong_usage(from.fault().message);
+  auto to = Place::parse(arguments.at(1), shell.here());
+  if (!to) return shell.wrong_usage(to.fault().message);
+  if (from->kind == Place::Kind::snapshot || to->kind == Place::Kind::snapshot)
+    return shell.wrong_usage(
+        "Only diff reads snapshot:FILE. `paddock snapshot -l FILE PATH` shows its nodes");
+  if (to->kind == Place::Kind::backup)
+    return shell.wrong_usage(
+        "backup:DIR can only be read. 'paddock backup DIR' takes a backup. For a node of that name, write "
+        "its absolute path");
+  const bool same_node = !recursive && from->path != to->path;
+  if (overlap(*from, *to) && !same_node) return shell.wrong_usage(kOverlap);
+  if (!confirm_destination(shell, arguments.at(1), *to))
+    return shell.fail(ExitCode::refused, "Nothing was changed");
+  if (to->kind == Place::Kind::json && to->path != "-" && names_standard_output(to->path)) to->path = "-";
+  policy.acls = arguments.has(kAclFlag.name);
+  policy.includes_held = arguments.has(kCopyHeldFlag.name);
+  return copy(shell, *from, *to, recursive, std::move(policy));
+}
+
+ExitCode cp(Shell& shell, const Arguments& arguments) {
+  return copy_command(shell, arguments, arguments.has("-r"),
+                      {.overwrites = arguments.has("--overwrite"), .deletes = false});
+}
+
+ExitCode mirror(Shell& shell, const Arguments& arguments) {
+  return copy_command(shell, arguments, true, {.deletes = !arguments.has("--keep")});
+}
+
+}  // namespace
+
+Family copying_commands() {
+  return {"Copy",
+          {{
+               .name = "cp",
+               .parameters = "FROM TO",
+               .summary = "copy a node or a subtree between PATH, zk://HOST:PORT/PATH, json:FILE and dir:DIR",
+               .flags = {{"-r", "", "copy the whole subtree, without its sequence counters (see import)"},
+                         {"--overwrite", "", "replace the data of existing nodes"},
+                         kAclFlag,
+                         kCopyHeldFlag},
+               .examples = {"cp /a /b", "cp -r /app json:app.json", "cp -r json:- /app",
+                            "cp -r dir:conf zk://10.0.0.1:2181/conf",
+                            "cp -r -a backup:/backups/paddock:/app /app-old"},
+               .least = 2,
+               .most = 2,
+               .paths = 2,
+               .run = cp,
+               .places = true,
+           },
+           {
+               .name = "mirror",
+               .parameters = "FROM TO",
+               .summary = "make TO equal to the subtree FROM by creating, changing and deleting nodes",
+               .flags = {{"--keep", "", "do not delete nodes that FROM lacks"}, kAclFlag, kCopyHeldFlag},
+               .examples = {"mirror /app zk://10.0.0.1:2181/app", "mirror /app dir:backup",
+                            "mirror json:app.json /app"},
+               .least = 2,
+               .most = 2,
+               .paths = 2,
+               .run = mirror,
+               .places = true,
+           }}};
+}
+
+}  // namespace paddock::client::shell

@@ -1,0 +1,35 @@
+// Asks a server for the users and the certificates of its sessions (server/admin/session_reports.h).
+//
+// Each call opens a session of its own, blocks, and prints nothing. The server answers only administrators
+// and readers. Requires: it reports reports::SharedSettings, because other servers lack the command, and
+// Apache ZooKeeper would log the request as an invalid one.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "client/program/shell/shell.h"
+#include "protocol/base/result.h"
+
+namespace paddock::client::shell {
+
+struct SessionUser {
+  struct Certificate {
+    std::string subject;
+    std::string issuer;
+    int64_t expires_ms = 0;  // since 1970
+  };
+  std::string user;  // "x509:CN=web"; empty: anonymous
+  std::optional<Certificate> certificate;
+};
+
+// By session id. A fault says why the server did not list them.
+Result<std::map<int64_t, SessionUser>> fetch_session_users(const Shell& shell, const HostPort& server);
+
+// The client certificate that expires first, apart from that of this call. Nothing if the server has none or
+// does not name it.
+std::optional<SessionUser::Certificate> fetch_first_to_expire(const Shell& shell, const HostPort& server);
+
+}  // namespace paddock::client::shell

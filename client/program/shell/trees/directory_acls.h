@@ -1,0 +1,60 @@
+// DirectoryAcls: the file ".acl" of an exported directory (directory_tree.h). It is a list as in json_tree.h,
+// of paths and ACLs. Without the file, every ACL is unknown.
+//
+//   Format 1, up to 0.5.0   A node that is not listed is open to everyone.
+//   Format 2                Every known ACL is listed. The root's "data" is "paddock-acl-format 2".
+//
+// Earlier releases ignore "data", so they still read each exported ACL correctly. When they rewrite the file,
+// they drop the mark.
+//
+// Owner: one thread. Paths are relative to the root of the tree.
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "client/program/tree/source.h"
+#include "protocol/base/result.h"
+
+namespace paddock::client::shell {
+
+class DirectoryAcls {
+ public:
+  static constexpr std::string_view kName = ".acl";
+
+  explicit DirectoryAcls(const std::filesystem::path& directory) : file_(directory / kName) {}
+
+  // Succeeds if there is no file. A fault changes nothing.
+  Status load();
+  bool is_loaded() const { return format_ != 0; }
+  // Whether save() would change the file.
+  bool is_modified() const { return is_modified_ || format_ != kFormat; }
+  // Writes format 2, in which the nodes that a file of format 1 did not list are unknown.
+  Status save() const;
+  const std::filesystem::path& file() const { return file_; }
+
+  // Empty if the node is not listed.
+  const std::vector<OwnedAcl>& listed(const std::string& path) const;
+  // Empty if it is unknown.
+  const std::vector<OwnedAcl>& of(const std::string& path) const;
+  // Whether the node is open only because format 1 omits it, although an ancestor is not. Such a file may
+  // have been added after the export.
+  bool is_open_by_omission(const std::string& path) const;
+
+  // An empty ACL removes the entry.
+  void put(const std::string& path, const std::vector<OwnedAcl>& acl);
+  void keep_only(const std::function<bool(const std::string& path)>& is_kept);
+
+ private:
+  static constexpr int kFormat = 2;
+
+  const std::filesystem::path file_;
+  int format_ = 0;  // of the loaded file
+  bool is_modified_ = false;
+  tree::PackedNodes distinct_;                            // only for its table of ACLs
+  std::map<std::string, uint32_t, std::less<>> numbers_;  // in that table; 0: unknown
+};
+
+}  // namespace paddock::client::shell

@@ -1,0 +1,323 @@
+#include "client/program/shell/trees/directory_tree.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <cstring>
+#include <fstream>
+#include <tuple>
+
+#include "client/program/shell/input/file_bytes.h"
+#include "protocol/base/paths.h"
+#include "protocol/config/owned_files.h"
+
+namespace paddock::client::shell {
+namespace fs = std::filesystem;
+namespace {
+
+constexpr const char* kData = ".data";
+// Behind a piece of a name that goes on. No name holds it, for a '%' is written otherwise.
+constexpr std::string_view kGoesOn = "%+";
+constexpr size_t kLongestPiece = 250;  // usual file systems take 255
+
+bool goes_on(const fs::path& file) {
+  return file.filename().string().ends_with(kGoesOn);
+}
+
+bool write_bytes(const fs::path& file, std::string_view bytes) {
+  std::FILE* const output = owned_files::create_stream(file);
+  if (output == nullptr) return false;
+  const bool is_written = std::fwrite(bytes.data(), 1, bytes.size(), output) == bytes.size();
+  return std::fclose(output) == 0 && is_written;
+}
+
+// A node without its children. Data that cannot be read is an error, because it would be taken for null.
+Result<tree::Node> node_at(const fs::path& file, size_t max_data) {
+  std::error_code err;
+  const bool folder = fs::is_directory(file, err);
+  const fs::path data_file = folder ? file / kData : file;
+  tree::Node node;
+  if (folder && fs::symlink_status(data_file, err).type() == fs::file_type::not_found) return node;
+  // Opening a named pipe would block.
+  if (fs::is_other(data_file, err)) return make_fault("{} is not a regular file", data_file.string());
+  auto data = read_file(data_file, max_data);
+  if (!data) return data.fault();
+  node.data = std::move(*data);
+  return node;
+}
+
+fs::path file_of(const fs::path& folder, std::string_view path) {
+  fs::path file = folder;
+  while (!path.empty()) {
+    path.remove_prefix(1);
+    const size_t slash = path.find('/');
+    file /= file_name_of(path.substr(0, slash));
+    path = slash == path.npos ? std::string_view() : path.substr(slash);
+  }
+  return file;
+}
+
+}  // namespace
+
+std::string file_name_of(std::string_view node_name) {
+  std::string name;
+  for (const char c : node_name) {
+    if (c == '%') {
+      name += "%25";
+    } else if (c == '.' && name.empty()) {
+      name += "%2E";
+    } else {
+      name += c;
+    }
+  }
+  // A piece may not begin with a dot either, nor in the middle of a code.
+  for (size_t end = kLongestPiece; end < name.size(); end += kLongestPiece) {
+    while (name[end - 1] == '%' || name[end - 2] == '%') --end;
+    name.insert(end, std::string(kGoesOn) + '/' + std::string(kGoesOn));
+    end += 2 * kGoesOn.size() + 1;
+  }
+  return name;
+}
+
+std::string node_name_of(std::string_view file_name) {
+  std::string name;
+  for (size_t i = 0; i < file_name.size(); ++i) {
+    const std::string_view code = file_name.substr(i, 3);
+    if (code.starts_with(kGoesOn)) {
+      i += kGoesOn.size() - 1;
+    } else if (code == "%25" || code == "%2E") {
+      name += code == "%25" ? '%' : '.';
+      i += 2;
+    } else {
+      name += file_name[i];
+    }
+  }
+  return name;
+}
+
+tree::Error DirectorySource::operator()(const tree::Take& take) {
+  std::error_code err;
+  if (!fs::is_directory(folder_, err)) {
+    return tree::failure(fmt::format("{} is not a directory", folder_));
+  }
+  Status usable = IncompleteMark::check(folder_);
+  if (usable) usable = IncompleteMark::check_above(folder_);
+  if (usable && (acl_ || prefers_acl_)) {
+    const Status loaded = acls_.load();
+    if (acl_) usable = loaded;
+  }
+  if (!usable) return tree::failure(usable.fault().message);
+  if (tree::Error error = read_node(folder_, "", take)) return error;
+  // An export may have begun meanwhile.
+  if (usable = IncompleteMark::check(folder_); !usable) return tree::failure(usable.fault().message);
+  if (!open_by_omission_.empty()) {
+    shell_.complain(fmt::format(
+        "Warning: {} has the format of 0.5.0, in which a node without an entry is open to everyone. Below a "
+        "protected parent, that applies to {}. To protect such a node, add its ACL to that file",
+        acls_.file().string(), open_by_omission_.text()));
+  }
+  return {};
+}
+
+tree::Error DirectorySource::read_node(const fs::path& file, const std::string& path, const tree::Take& take) {
+  std::error_code err;
+  const bool folder = fs::is_directory(file, err);
+  // A link to a folder may lead back to where we are.
+  if (folder && !path.empty() && fs::is_symlink(file, err)) {
+    shell_.complain(file.string() + " is left out: it is a link to a directory");
+    links_.push_back(path);
+    return take({.path = path, .state = tree::State::omitted});
+  }
+  if (const Status complete = folder ? IncompleteMark::check(file) : ok_status(); !complete)
+    return tree::failure(complete.fault().message);
+  auto node = node_at(file, shell_.options().max_data);
+  if (!node) return tree::failure(node.fault().message);
+  node->path = path;
+  node->acl = acls_.of(path);
+  if (acl_ && acls_.is_open_by_omission(path)) open_by_omission_.add(path);
+  if (tree::Error error = take(std::move(*node)); error || !folder) return error;
+  return read_children(file, path + '/', take);
+}
+
+tree::Error DirectorySource::read_children(const fs::path& folder, const std::string& path,
+                                        const tree::Take& take) {
+  std::vector<std::string> names;
+  std::error_code err;
+  for (fs::directory_iterator entry(folder, err), end; !err && entry != end; entry.increment(err)) {
+    const std::string name = entry->path().filename().string();
+    std::error_code ignored;
+    if (!name.starts_with('.')) {
+      names.push_back(name);
+    } else if (name != kData && name != DirectoryAcls::kName && is_valid_path(path + name) &&
+               !fs::exists(folder / file_name_of(name), ignored)) {
+      if (tree::Error error = take({.path = path + name, .state = tree::State::omitted})) return error;
+    }
+  }
+  if (err) return tree::failure(fmt::format("{}: {}", folder.string(), err.message()));
+  std::sort(names.begin(), names.end());
+  for (const std::string& name : names) {
+    const std::string whole = path + node_name_of(name);
+    const bool is_piece = goes_on(name) && !fs::is_symlink(folder / name, err);
+    tree::Error error =
+        is_piece ? read_children(folder / name, whole, take) : read_node(folder / name, whole, take);
+    if (error) return error;
+  }
+  return {};
+}
+
+bool DirectorySink::make_folder(const fs::path& file) {
+  std::error_code err;
+  if (fs::is_directory(file, err)) return true;
+  if (!fs::exists(file, err)) return owned_files::make_directories(file) == 0;
+  const fs::path aside = file.parent_path() / ".data.moved";
+  return owned_files::rename(file, aside) == 0 && owned_files::mkdir(file, 0777) == 0 &&
+         owned_files::rename(aside, file / kData) == 0;
+}
+
+bool DirectorySink::make_way(const fs::path& file) {
+  const fs::path above = file.parent_path();
+  if (!goes_on(above)) return make_folder(above);
+  put_.insert(above);
+  std::error_code err;
+  return make_way(above) && (fs::is_directory(above, err) || owned_files::mkdir(above, 0777) == 0);
+}
+
+bool DirectorySink::write_node(const fs::path& file, const tree::Node& node) {
+  std::error_code err;
+  const bool root = node.path.empty();
+  if (!node.data || root) {
+    if (!node.data && fs::is_regular_file(file, err)) owned_files::remove(file);
+    if (!make_folder(file)) return false;
+  }
+  const fs::path data = fs::is_directory(file, err) ? file / kData : file;
+  if (node.data) return write_bytes(data, *node.data);
+  return owned_files::remove(data) == 0 || errno == ENOENT;
+}
+
+ExitCode DirectorySink::fail(const fs::path& file) {
+  return shell_.fail(ExitCode::refused,
+                     fmt::format("cannot write {}: {}", file.string(), owned_files::error_text(errno)));
+}
+
+ExitCode DirectorySink::report(const Status& status) {
+  return status ? ExitCode::ok : shell_.fail(ExitCode::refused, status.fault().message);
+}
+
+DirectorySink::~DirectorySink() {
+  if (mark_.is_set() && records_acls_) std::ignore = acls_.save();
+}
+
+ExitCode DirectorySink::mark() {
+  if (mark_.is_set()) return ExitCode::ok;
+  std::error_code err;
+  if (fs::is_regular_file(folder_, err) && !make_folder(folder_)) return fail(folder_);
+  return report(mark_.set());
+}
+
+ExitCode DirectorySink::begin() {
+  owned_files::keep_owner(folder_);
+  std::error_code err;
+  const bool is_incomplete = !IncompleteMark::check(folder_);
+  if (is_incomplete && !(options_.overwrite && options_.is_recursive)) {
+    return shell_.fail(ExitCode::refused,
+                       fmt::format("{} already exists, and is an incomplete export. Complete it with mirror "
+                                   "or cp -r --overwrite",
+                                   folder_.string()));
+  }
+  if (!options_.overwrite && fs::exists(folder_, err) && !fs::is_empty(folder_, err))
+    return shell_.fail(ExitCode::refused, fmt::format("{} already exists (--overwrite)", folder_.string()));
+  // Only mirror -a replaces every entry, and so can do without the old ones.
+  if (const Status loaded = acls_.load(); !loaded && !(options_.acl && options_.delete_rest)) {
+    return shell_.fail(ExitCode::refused,
+                       loaded.fault().message + ". To replace that file, export with mirror -a");
+  }
+  records_acls_ = options_.acl || acls_.is_loaded();
+  return is_incomplete ? mark() : ExitCode::ok;
+}
+
+// An outdated entry would publish the data of a node that has been protected since, so it is replaced even
+// without -a.
+void DirectorySink::record_acl(const tree::Node& node, bool is_new) {
+  const std::vector<OwnedAcl>& old = acls_.listed(node.path);
+  const bool knows_less = node.acl.empty() || (!options_.acl && tree::has_masked_digest(node.acl) &&
+                                               !tree::adds_readers(node.acl, old));
+  if (is_new || old.empty() || !knows_less) acls_.put(node.path, node.acl);
+}
+
+ExitCode DirectorySink::keep(const fs::path& file) {
+  std::error_code err;
+  if (!options_.delete_rest || !fs::exists(file, err)) return ExitCode::ok;
+  shell_.complain(tree::skip_text({tree::Skip::Reason::omitted, file.string()}));
+  omitted_.insert(file);
+  return make_way(file) ? ExitCode::ok : fail(file);
+}
+
+ExitCode DirectorySink::put(const tree::Node& node) {
+  const bool is_root = node.path.empty();
+  if (const ExitCode code = is_root ? begin() : ExitCode::ok; code != ExitCode::ok) return code;
+  const fs::path file = file_of(folder_, node.path);
+  if (node.state == tree::State::omitted) return keep(file);
+  std::error_code err;
+  const bool is_new = !fs::exists(file, err);
+  bool same = false;
+  if (!is_new) {
+    const auto before = node_at(file, SIZE_MAX);
+    same = before && before->data == node.data && (!is_root || fs::is_directory(file, err));
+    if (!is_root && !IncompleteMark::check(file)) inner_marks_.push_back(file / IncompleteMark::kName);
+  }
+  if (const ExitCode code = same ? ExitCode::ok : mark(); code != ExitCode::ok) return code;
+  if (records_acls_) record_acl(node, is_new);
+  if ((!is_root && !make_way(file)) || (!same && !write_node(file, node))) return fail(file);
+  ++(is_new ? counts_.created : same ? counts_.unchanged : counts_.changed);
+  put_.insert(file);
+  return ExitCode::ok;
+}
+
+ExitCode DirectorySink::save_acls() {
+  if (options_.delete_rest) {
+    acls_.keep_only([this](const std::string& path) {
+      const fs::path file = file_of(folder_, path);
+      std::error_code err;
+      return put_.contains(file) || fs::exists(file, err);
+    });
+  }
+  if (!acls_.is_modified()) return ExitCode::ok;
+  const ExitCode code = mark();
+  return code == ExitCode::ok ? report(acls_.save()) : code;
+}
+
+ExitCode DirectorySink::finish() {
+  if (put_.empty()) return ExitCode::ok;
+  ExitCode code = options_.delete_rest ? delete_rest() : ExitCode::ok;
+  if (code == ExitCode::ok && records_acls_) code = save_acls();
+  if (code != ExitCode::ok) return code;
+  for (const fs::path& inner : inner_marks_) {
+    if (owned_files::remove(inner) != 0) return fail(inner);
+  }
+  return report(mark_.clear());
+}
+
+ExitCode DirectorySink::delete_rest() {
+  std::vector<fs::path> rest;
+  std::error_code err;
+  for (fs::recursive_directory_iterator entry(folder_, err), end; !err && entry != end;
+       entry.increment(err)) {
+    const bool hidden = entry->path().filename().string().starts_with('.') || omitted_.contains(entry->path());
+    if (hidden || put_.contains(entry->path())) {
+      if (hidden) entry.disable_recursion_pending();
+      continue;
+    }
+    rest.push_back(entry->path());
+    entry.disable_recursion_pending();
+  }
+  if (err) return shell_.fail(ExitCode::refused, fmt::format("{}: {}", folder_.string(), err.message()));
+  for (const fs::path& path : rest) {
+    if (const ExitCode code = mark(); code != ExitCode::ok) return code;
+    if (owned_files::remove_tree(path) != 0)
+      return shell_.fail(ExitCode::refused, fmt::format("{}: {}", path.string(), owned_files::error_text(errno)));
+    ++counts_.deleted;
+  }
+  return ExitCode::ok;
+}
+
+}  // namespace paddock::client::shell

@@ -1,0 +1,99 @@
+// Trees as folders of files. A file is a node with the file's bytes as data; a folder is a node with
+// children, or one whose data is null; the data of a folder's node stands in its file ".data".
+//
+// A '%' of a name is written %25 and a '.' at its beginning %2E: so a node's file never begins with a dot,
+// and files that do (.git, .data) are no nodes. A name too long for a file goes on in folders that end in
+// "%+", which are no nodes either. ACLs are in a file of their own (directory_acls.h), where they are asked
+// for. A directory whose export has not finished is marked (incomplete_mark.h), and is no source.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "client/program/shell/shell.h"
+#include "client/program/shell/trees/directory_acls.h"
+#include "client/program/shell/trees/incomplete_mark.h"
+#include "client/program/shell/trees/path_list.h"
+#include "client/program/tree/apply.h"
+
+namespace paddock::client::shell {
+
+// --- Pure
+// Several, with slashes between them, for a long name.
+std::string file_name_of(std::string_view node_name);
+std::string node_name_of(std::string_view file_name);
+
+// A tree::Source.
+class DirectorySource {
+ public:
+  // With `prefers_acl`, it delivers the ACLs if it can read them. With `acl`, it must be able to.
+  DirectorySource(Shell& shell, std::string folder, bool acl = false, bool prefers_acl = false)
+      : shell_(shell), folder_(std::move(folder)), acl_(acl), prefers_acl_(prefers_acl), acls_(folder_) {}
+  tree::Error operator()(const tree::Take& take);
+  // The paths of the links to directories, which it has named, and delivered as omitted nodes.
+  const std::vector<std::string>& links() const { return links_; }
+
+ private:
+  tree::Error read_node(const std::filesystem::path& file, const std::string& path, const tree::Take& take);
+  // `path`: what their paths begin with, the slash included.
+  tree::Error read_children(const std::filesystem::path& folder, const std::string& path, const tree::Take& take);
+
+  Shell& shell_;
+  const std::string folder_;
+  const bool acl_;
+  const bool prefers_acl_;
+  DirectoryAcls acls_;
+  PathList open_by_omission_;
+  std::vector<std::string> links_;
+};
+
+struct DirectorySinkOptions {
+  bool overwrite = false;
+  bool delete_rest = false;
+  bool acl = false;  // otherwise it only keeps an existing ".acl" up to date
+  bool is_recursive = true;
+};
+
+class DirectorySink {
+ public:
+  DirectorySink(Shell& shell, std::string folder, const DirectorySinkOptions& options)
+      : shell_(shell), folder_(std::move(folder)), options_(options), acls_(folder_), mark_(folder_) {}
+  // After a failure, it saves the ACLs of the nodes that it has written, if it can.
+  ~DirectorySink();
+
+  ExitCode put(const tree::Node& node);
+  ExitCode finish();
+  const tree::Report& counts() const { return counts_; }
+
+ private:
+  ExitCode begin();
+  // Call it before each change.
+  ExitCode mark();
+  void record_acl(const tree::Node& node, bool is_new);
+  ExitCode save_acls();
+  // The folder of a node, made of its file if it has none yet.
+  bool make_folder(const std::filesystem::path& file);
+  bool write_node(const std::filesystem::path& file, const tree::Node& node);
+  // The folders that a long name goes on in.
+  bool make_way(const std::filesystem::path& file);
+  ExitCode keep(const std::filesystem::path& file);
+  ExitCode delete_rest();
+  ExitCode fail(const std::filesystem::path& file);
+  ExitCode report(const Status& status);
+
+  Shell& shell_;
+  const std::filesystem::path folder_;
+  const DirectorySinkOptions options_;
+  DirectoryAcls acls_;
+  IncompleteMark mark_;
+  bool records_acls_ = false;
+  std::vector<std::filesystem::path> inner_marks_;  // of interrupted exports to subdirectories
+  std::set<std::filesystem::path> put_;
+  std::set<std::filesystem::path> omitted_;  // by the source, so they are not deleted
+  tree::Report counts_;
+};
+
+}  // namespace paddock::client::shell

@@ -1,0 +1,52 @@
+// Endpoint: an opened Place, with the connection that it needs. Owner: one command, on the shell's thread.
+//
+// Failure: a function that returns an exit code has printed the error.
+#pragma once
+
+#include <optional>
+
+#include "client/program/shell/trees/json_tree_parser.h"
+#include "client/program/shell/trees/place.h"
+#include "client/program/shell/trees/same_tree.h"
+#include "client/program/shell/trees/sequence_counter.h"
+#include "client/program/shell/trees/subtree.h"
+
+namespace paddock::client::shell {
+
+struct SourceOptions {
+  bool recursive = true;
+  bool acls = false;          // the ACLs are required; a source may deliver them anyway
+  bool prefers_acls = false;  // they are wanted if they can be read
+  JsonTreeRules rules = {};
+  // Gets the subtrees that the source has named but could not read. Without it, the source fails at its end.
+  std::vector<std::string>* unread = nullptr;
+};
+
+// Checks the arguments that are plain paths with Shell::check_path().
+ExitCode check_places(Shell& shell, const Arguments& arguments, PathUse use);
+
+class Endpoint {
+ public:
+  Endpoint(Shell& shell, Place place) : shell_(shell), place_(std::move(place)) {}
+
+  // Connects if necessary. The other functions require that it has succeeded.
+  ExitCode open();
+  // Requires: the place is a node.
+  Seat seat();
+  // Makes source() derive sequence counters by this server's rule. Requires: the place is a node.
+  ExitCode probe_counters();
+  // The endpoint must outlive the source.
+  tree::Source source(const SourceOptions& options);
+
+ private:
+  tree::Error read_server(const SourceOptions& options, const tree::Take& take);
+  tree::Error read_directory(const SourceOptions& options, const tree::Take& take);
+  tree::Error read_snapshot(const tree::Take& take);
+
+  Shell& shell_;
+  const Place place_;
+  CounterRule counters_ = CounterRule::zookeeper;
+  std::optional<Connection> elsewhere_;
+};
+
+}  // namespace paddock::client::shell

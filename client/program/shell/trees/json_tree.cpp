@@ -1,0 +1,54 @@
+#include "client/program/shell/trees/json_tree.h"
+
+#include "client/program/shell/input/interrupt.h"
+#include "client/program/shell/output/json_forms.h"
+
+namespace paddock::client::shell {
+
+Json tree_node_json(const tree::Node& node) {
+  Json object;
+  put_text(object, "path", node.path);
+  put_data(object, node.bytes(), !node.data);
+  if (!node.acl.empty()) object["acl"] = acl_json(node.acl);
+  return object;
+}
+
+tree::Source json_source(const std::string& file, const JsonTreeRules& rules) {
+  return [file, rules](const tree::Take& take) {
+    const auto input = open_input(file);
+    if (!input) return tree::failure(input.fault().message);
+    auto nodes = read_json_tree(input->get(), rules);
+    if (nodes) return nodes->drain(take);
+    return tree::failure(fmt::format("{}, {}", file == "-" ? "standard input" : file, nodes.fault().message));
+  };
+}
+
+JsonSink::JsonSink(Shell& shell, const std::string& file) : shell_(shell) {
+  if (file != "-") file_.emplace(file);
+}
+
+ExitCode JsonSink::report(const Status& status) {
+  if (status) return ExitCode::ok;
+  // Ctrl-C ends the wait for the reader of a FIFO.
+  return interrupt::requested() ? shell_.interrupted()
+                                : shell_.fail(ExitCode::refused, status.fault().message);
+}
+
+ExitCode JsonSink::write(const std::string& text) {
+  if (file_) return report(file_->write(text));
+  shell_.out().raw(text);
+  return ExitCode::ok;
+}
+
+ExitCode JsonSink::put(const tree::Node& node) {
+  if (node.state == tree::State::omitted) return ExitCode::ok;
+  return write((counts_.created++ == 0 ? "[\n" : ",\n") + tree_node_json(node).dump());
+}
+
+ExitCode JsonSink::finish() {
+  if (counts_.created == 0) return ExitCode::ok;
+  const ExitCode code = write("\n]\n");
+  return code == ExitCode::ok && file_ ? report(file_->commit()) : code;
+}
+
+}  // namespace paddock::client::shell

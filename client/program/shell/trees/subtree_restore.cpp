@@ -1,0 +1,238 @@
+#include "client/program/shell/trees/subtree_restore.h"
+
+#include <algorithm>
+
+#include "client/program/shell/backups/flags.h"
+#include "client/program/shell/commands/consent.h"
+#include "client/program/shell/input/interrupt.h"
+#include "client/program/shell/trees/sequence_counter.h"
+#include "client/program/shell/trees/subtree.h"
+#include "client/program/shell/trees/zk_past.h"
+#include "client/program/tree/apply.h"
+#include "client/program/tree/changed_nodes.h"
+#include "protocol/base/paths.h"
+
+namespace paddock::client::shell {
+namespace {
+
+constexpr size_t kStepsShown = 20;  // of each kind
+// A counter that is only this far behind is advanced even if the node never had sequential children.
+constexpr int64_t kFewCreations = 1000;
+
+// Some servers close the connection at a request that they do not know. So only a second loss in a row means
+// that the server has no history.
+ExitCode probe_history(Shell& shell, const std::string& root, std::optional<int64_t>& zxid) {
+  TreeSession session(shell.zk());
+  PastQuery query;
+  query.paths = {root};
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    const auto view = try_past(shell, query);
+    if (view && view.value.reach == PastReach::reached) zxid = view.value.zxid;
+    if (view) break;
+    tree::sync(session);  // the closed connection may fail one more request
+    if (view.err != ErrorCode::connection_loss) break;
+  }
+  return interrupt::requested() ? shell.interrupted() : ExitCode::ok;
+}
+
+// Only the history reveals the types of nodes, and reads them all at one zxid.
+ExitCode read_both_trees(Shell& shell, const SubtreeRestore& restore, tree::ChangedNodes& changed) {
+  TreeSession session(shell.zk());
+  // A server that lags would make damaged nodes look intact.
+  ExitCode code = report_error(shell, tree::sync(session));
+  std::optional<int64_t> zxid;
+  if (code == ExitCode::ok && restore.is_from_history) {
+    PastView now;
+    code = locate(shell, {}, now);
+    zxid = now.zxid;
+  } else if (code == ExitCode::ok) {
+    code = probe_history(shell, restore.root, zxid);
+  }
+  if (code != ExitCode::ok) return code;
+  if (zxid) {
+    code = stream_tree_at(shell, *zxid, restore.root,
+                          [&](tree::Node&& node) { changed.add_present(std::move(node)); });
+  } else {
+    const tree::Take add = [&](tree::Node&& node) {
+      node.counter = sequence_counter(node.stat, CounterRule::zookeeper);
+      changed.add_present(std::move(node));
+      return tree::Error();
+    };
+    code = report_error(shell,
+                        tree::read_tree(session, restore.root, {.acls = true, .allows_hidden = true}, add));
+  }
+  if (code != ExitCode::ok) return code;
+  return restore.read_wanted(zxid.has_value(),
+                             [&](tree::Node&& node) { changed.add_wanted(std::move(node)); });
+}
+
+ExitCode read_changed_nodes(Shell& shell, const SubtreeRestore& restore, tree::ChangedNodes::Trees& trees) {
+  const std::string& root = restore.root;
+  tree::ChangedNodes changed;
+  if (const ExitCode code = read_both_trees(shell, restore, changed); code != ExitCode::ok) return code;
+  const bool is_absent = changed.present_count() == 0;
+  trees = std::move(changed).finish();
+  if (restore.needs_persistent_root && !trees.wanted.empty() && trees.wanted.front().is_ephemeral())
+    return shell.fail(ExitCode::refused,
+                      root + " was an ephemeral node, which only its client can create again");
+  if (const std::string parent(parent_path(root));
+      is_absent && shell.zk().exists(parent).err == ErrorCode::no_node) {
+    shell.complain(fmt::format("The parent of {} is also missing: restore it, or create it first", root));
+    return shell.refuse(ErrorCode::no_node, parent);
+  }
+  return ExitCode::ok;
+}
+
+// Numbers matter only where there were sequential nodes, which only the history knows.
+ExitCode drop_idle_counters(Shell& shell, tree::Plan& plan) {
+  for (tree::Counter& counter : std::exchange(plan.counters, {})) {
+    PastQuery query;
+    query.task = PastTask::names;
+    query.paths = {counter.path};
+    PastView view;
+    bool is_used = counter.missing <= kFewCreations;
+    for (view.more = true; view.more && !is_used;) {
+      if (const ExitCode code = ask_past(shell, query, view); code != ExitCode::ok) return code;
+      is_used = std::any_of(view.names.begin(), view.names.end(), has_sequence_suffix);
+      if (!view.names.empty()) query.after = view.names.back();
+    }
+    if (is_used) plan.counters.push_back(std::move(counter));
+  }
+  return ExitCode::ok;
+}
+
+void show_subtree_plan(Shell& shell, const tree::Plan& plan, size_t most) {
+  using StepKind = tree::Step::Kind;
+  for (const StepKind kind : {StepKind::create, StepKind::change, StepKind::replace, StepKind::remove}) {
+    size_t count = 0;
+    for (const tree::Step& step : plan.steps) {
+      if (step.kind == kind && ++count <= most) shell.complain(tree::step_text(step));
+    }
+    if (count > most)
+      shell.complain(fmt::format("  and {} more like these (--all shows them)", count - most));
+  }
+  const auto reverts = [](const tree::Step& step) { return step.later_changes > 0; };
+  shell.complain(fmt::format("{} to create, {} to change, {} to delete; {} of them overwrite later changes",
+                             plan.count(StepKind::create),
+                             plan.count(StepKind::change) + plan.count(StepKind::replace),
+                             plan.count(StepKind::remove), std::ranges::count_if(plan.steps, reverts)));
+  if (const size_t count = plan.count(tree::Skip::Reason::unreadable); count > 0)
+    shell.complain(
+        fmt::format("{} nodes are left out: you may not read them, or not their whole ACLs", count));
+  size_t held = 0;
+  for (const tree::Skip& skip : plan.skips) {
+    if (skip.reason != tree::Skip::Reason::held || ++held <= most) shell.complain(tree::skip_text(skip));
+  }
+  if (held == 0) return;
+  shell.complain(fmt::format("Held keys that are left alone: {}. {} restores them too, and can break locks",
+                             held, kIncludeHeldFlag.name));
+}
+
+ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const std::string& at) {
+  show_skips(shell, report.skips);
+  for (const tree::Counter& counter : report.short_counters) {
+    shell.complain(fmt::format(
+        "{}: new sequential nodes there may get numbers below {:010}, because its counter is {} short",
+        counter.path, counter.next, counter.missing));
+  }
+  if (report.exposed.count > 0) {
+    shell.complain("Warning: protected data may now be readable by others in " + report.exposed.text() +
+                   ", because only the data or only the ACL was restored. Finish the restore, or use setAcl");
+  }
+  if (!report.error) return ExitCode::ok;
+  const ExitCode code = report_error(shell, report.error);
+  if (report.error->err == ErrorCode::quota_exceeded)
+    shell.complain("Besides the restored nodes, a sequence counter can need room for one more");
+  shell.complain("The restore is incomplete. To finish it, run the same command again with --at " + at);
+  if (report.closed.count > 0) {
+    shell.complain(fmt::format("Until then clients cannot create children of up to {} nodes, such as {}",
+                               report.closed.count, report.closed.first));
+  }
+  return code;
+}
+
+void show_recreated_parents(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore,
+                            const std::vector<std::string>& paths) {
+  if (paths.empty()) return;
+  const size_t shown = arguments.has("--all") ? paths.size() : std::min(paths.size(), kStepsShown);
+  for (size_t i = 0; i < shown; ++i)
+    shell.complain("Warning: " + paths[i] + " was created again, and lacks its earlier data or ACL");
+  if (shown < paths.size())
+    shell.complain(fmt::format("  and {} more like these (--all shows them)", paths.size() - shown));
+  std::vector<std::string> words = {"restore", "--at", restore.at, std::string(kRecreatedFlag.name)};
+  // command_text() adds only the logins that were given before the command.
+  if (const std::string login = arguments.text(kDigestFlag.name);
+      !login.empty() && !shell.options().interactive)
+    words.insert(words.end(), {std::string(kDigestFlag.name), login.substr(0, login.find(':'))});
+  if (arguments.has("--yes")) words.emplace_back("--yes");
+  if (!restore.is_from_history)
+    words.insert(words.end(), {"--from", arguments.text(kFromFlag.name), "--subtree"});
+  words.push_back(restore.root);
+  shell.complain("To restore only these nodes: " + shell.command_text(words));
+}
+
+ExitCode show_restore_shortfall(Shell& shell, const tree::Shortfall& shortfall,
+                                const std::vector<tree::Skip>& skips, bool has_short_counters) {
+  if (shortfall.nodes == 0) return ExitCode::ok;
+  const auto has = [&](tree::Skip::Reason reason) {
+    return std::ranges::count(skips, reason, &tree::Skip::reason) > 0;
+  };
+  std::string message = fmt::format("The restore is incomplete: {} skipped", shortfall.nodes);
+  if (shortfall.lacks_permission)
+    message += ". Repeat it with a login that has all permissions there (--digest or --profile)";
+  if (has(tree::Skip::Reason::changed))
+    message += ". Stop the clients that change these nodes, and repeat it";
+  if (has(tree::Skip::Reason::purged))
+    message += ". Write purged values with create or set, or restore them from a backup";
+  if (has_short_counters)
+    message += ". Only a restore of the whole tree can set a counter that is so far behind";
+  return shell.fail(exit_code_after(shortfall), message);
+}
+
+}  // namespace
+
+ExitCode check_restorable(Shell& shell, const std::string& root) {
+  if (!tree::is_system_path(chroot_of(shell), root)) return ExitCode::ok;
+  return shell.wrong_usage("restore: /zookeeper belongs to the servers and cannot be restored");
+}
+
+ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore) {
+  const std::string& root = restore.root;
+  tree::ChangedNodes::Trees trees;
+  if (const ExitCode code = read_changed_nodes(shell, restore, trees); code != ExitCode::ok) return code;
+  tree::Policy policy{.root = root, .chroot = chroot_of(shell), .is_restore = true, .now_ms = clock_ms()};
+  policy.repairs = arguments.has(kRecreatedFlag.name);
+  policy.creates = !policy.repairs || arguments.has("--missing");
+  policy.overwrites = policy.deletes = !policy.repairs && !arguments.has("--missing");
+  policy.includes_held = arguments.has(kIncludeHeldFlag.name);
+  tree::Plan plan = tree::make_plan(trees.wanted, trees.present, policy);
+  if (restore.is_from_history) {
+    if (const ExitCode code = drop_idle_counters(shell, plan); code != ExitCode::ok) return code;
+  }
+  show_subtree_plan(shell, plan, arguments.has("--all") ? SIZE_MAX : kStepsShown);
+  // An age means another point a minute later.
+  if (const std::string given = arguments.text(kAtFlag.name); !given.starts_with("0x") && given != restore.at)
+    shell.complain("That point is --at " + restore.at);
+  const bool has_work = !plan.steps.empty() || !plan.counters.empty();
+  if (has_work && !is_agreed(shell, arguments)) return shell.fail(ExitCode::refused, "Nothing was changed");
+  TreeSession session(shell.zk());
+  const tree::Report report = tree::apply_plan(session, plan, policy);
+  if (const ExitCode code = show_subtree_problems(shell, report, restore.at); report.error) return code;
+  std::vector<tree::Skip> skips = plan.skips;
+  skips.insert(skips.end(), report.skips.begin(), report.skips.end());
+  const tree::Shortfall shortfall = tree::shortfall_of(skips, policy, report.short_counters);
+  if (!policy.repairs) show_recreated_parents(shell, arguments, restore, plan.recreated);
+  const ExitCode code = show_restore_shortfall(shell, shortfall, skips, !report.short_counters.empty());
+  if (code != ExitCode::ok && !has_work) return code;
+  Json result = {{"created", report.created}, {"changed", report.changed}, {"deleted", report.deleted}};
+  if (has_work) result["acls"] = report.acls;
+  if (!policy.repairs && !plan.recreated.empty()) result["recreated"] = plan.recreated.size();
+  if (shortfall.nodes > 0) result["skipped"] = shortfall.nodes;
+  if (const size_t held = plan.count(tree::Skip::Reason::held); held > 0) result["held"] = held;
+  const std::string summary = fmt::format("{} created, {} changed, {} deleted; {} ACLs changed",
+                                          report.created, report.changed, report.deleted, report.acls);
+  shell.out().show(has_work ? summary : "Nothing has to be done", result);
+  return code;
+}
+
+}  // namespace paddock::client::shell
