@@ -79,7 +79,7 @@ OTHER_TASKS = {
     "Wait until a server is ready": "shell.md",
     "Delete old nodes": "shell.md",
     "Copy, compare and export znodes": "shell-copying.md",
-    "Limit a subtree with a quota": "quotas.md",
+    "Limit a subtree with a quota": "limits.md",
     "Roll back an upgrade": "upgrading.md",
     "Upgrade an ensemble from paddock init": "upgrading-0.6.md",
     "Roll back to 0.4.0": "upgrading-0.5.md",

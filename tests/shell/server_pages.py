@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Replays docs/quotas.md and docs/four-letter-words.md, each on one server with the page's settings: server_pages.py SERVER --shell PADDOCK"""
+"""Replays docs/limits.md and docs/four-letter-words.md, each on one server with the page's settings: server_pages.py SERVER --shell PADDOCK"""
 import sys
 from pathlib import Path
 
@@ -20,7 +20,7 @@ class ServerPages(TranscriptCase):
         self.replay_commands(found)
 
     def test_a_soft_quota_warns_and_a_hard_one_rejects_until_it_is_raised(self):
-        self.follow("quotas.md")
+        self.follow("limits.md")
 
     def test_the_words_respond_as_shown_and_only_if_they_are_allowed(self):
         self.follow("four-letter-words.md")
