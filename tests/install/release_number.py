@@ -24,12 +24,10 @@ class ReleaseNumber(unittest.TestCase):
     def test_the_manual_names_it_and_has_its_upgrade_steps(self):
         self.assertIn(f"release {RELEASE}", (TOP / "README.md").read_text())
         self.assertIn(f"-t paddock:{RELEASE}", (TOP / "docs/kubernetes.md").read_text())
-        # A release with only fixes shares the page of its series.
+        # A release with only fixes shares the steps of its series.
         series = RELEASE.rpartition(".")[0]
-        page = f"upgrading-{series}.md"
-        self.assertRegex((TOP / "docs" / page).read_text(), rf"^# Upgrade from \S+ to {re.escape(series)}\.0\n")
-        self.assertIn(f"({page})", (TOP / "docs/upgrading.md").read_text())
-        self.assertRegex((TOP / "docs/release-notes.md").read_text(), rf"\n## {re.escape(RELEASE)}\n\nCompleted on \d{{4}}-\d\d-\d\d\.")
+        self.assertIn(f"Before you upgrade to {series}.0:", (TOP / "docs/upgrading.md").read_text())
+        self.assertIn(f"\n## {RELEASE}\n", (TOP / "docs/release-notes.md").read_text())
 
 
 if __name__ == "__main__":

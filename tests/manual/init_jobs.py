@@ -291,7 +291,7 @@ class Upgraded(KeysCase):
             self.hosts[name].install(self.hosts.programs)
             self.shell(f"paddock drain {name}:2281")
             self.restart(name)
-        nodes, members = blocks(UPGRADING.with_name("upgrading-0.6.md"), "Ensembles from paddock init")
+        nodes, members = blocks(UPGRADING, "Ensembles from paddock init")
         self.shell(f"{nodes}\n{nodes}\n{members}")
         self.assertNotIn(";", self.shell("paddock get --fresh /zookeeper/config"))
         # A new machine receives the history of the members, with the earlier lines.

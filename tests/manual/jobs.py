@@ -319,7 +319,7 @@ class Upgrade(JobCase):
         self.create()
         self.start_writer()
         for name in FIRST:
-            self.hosts[name].run(*blocks(TOP / "docs/upgrading-0.5.md", "Roll back to 0.4.0"))
+            self.hosts[name].run(*blocks(TOP / "docs/upgrading.md", "Roll back to 0.4.0"))
         self.do(self.roll_back, self.upgrade)
 
     def set_up(self):
