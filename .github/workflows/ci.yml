@@ -19,7 +19,7 @@ jobs:
       options: --privileged --init --sysctl net.ipv6.conf.lo.disable_ipv6=0
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # clang-tidy checks the files that differ from the previous release
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
@@ -27,7 +27,7 @@ jobs:
       - if: startsWith(github.ref, 'refs/tags/')
         run: PADDOCK_SITE=ON scripts/package
       - if: startsWith(github.ref, 'refs/tags/')
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: packages
           path: |
