@@ -21,13 +21,13 @@ class Job(Enum):
     ISOLATE = "Turn isolation on", "isolation.md", "Turn isolation on"
     END_ISOLATION = "Turn isolation off", "isolation.md", "Turn isolation off"
     ADD_READER = "Add a reader", "isolation.md", "Add a reader"
-    CRON = "Run a cron job on one of several hosts", "shell-locks.md", "Run a cron job on one of several hosts"
+    CRON = "Run a cron job on one of several hosts", "shell.md", "Run a cron job on one of several hosts"
 
     STOP = "Stop a server for maintenance", "operating.md", "Stopping a server for maintenance"
     ROLLING_RESTART = "Rolling restart", "operating.md", "Rolling restart"
     CHANGE_SETTING = "Change settings", "operating.md", "Changing settings"
-    FIND_LOAD = "Find the source of load", "throttling.md", "Find the source of load"
-    THROTTLE = "Throttle a client", "throttling.md", "Throttle a client"
+    FIND_LOAD = "Find the source of load", "monitoring.md", "Find the source of load"
+    THROTTLE = "Throttle a client", "monitoring.md", "Throttle a client"
     ALERTS = "Prometheus alerts", "monitoring.md", "Alerts"
     UPGRADE = "Rolling upgrade", "upgrading.md", "Rolling upgrade"
 
@@ -78,7 +78,7 @@ OTHER_TASKS = {
     "Run a server for development and tests": "dev-server.md",
     "Wait until a server is ready": "shell.md",
     "Delete old nodes": "shell.md",
-    "Copy, compare and export znodes": "shell-copying.md",
+    "Copy, compare and export znodes": "shell.md",
     "Limit a subtree with a quota": "limits.md",
     "Roll back an upgrade": "upgrading.md",
     "Upgrade an ensemble from paddock init": "upgrading.md",
