@@ -120,7 +120,7 @@ class Completeness(ShellCase):
         self.assertIn(("--check-interval", "--interval"), listed["service register"])
         self.assertIn(("--overwrite",), listed["cp"])
         passed = set()
-        for page in (*transcripts.GUIDES, transcripts.FURTHER, PAGE):
+        for page in (transcripts.GUIDE, transcripts.FURTHER, PAGE):
             passed.update(pair for words in typed_commands(page) for pair in passed_options(words, listed["paddock"]))
         missing = [f"{command} {names[0]}" for command, options in listed.items() for names in options
                    if not any((command, name) in passed for name in names)]

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Replays the transcripts of docs/shell*.md and transcripts.md: transcripts.py SERVER --shell build/bin/paddock.
+"""Replays the transcripts of docs/shell.md and transcripts.md: transcripts.py SERVER --shell build/bin/paddock.
 
 A transcript is a fenced block with lines "$ COMMAND", which a shell runs, or "[paddock: ...] LINE" and "multi> LINE",
 which one `paddock` reads from its input. Below each stands what it prints, on either output. The blocks under one heading
@@ -15,7 +15,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from shell_case import PATIENCE_S, REPOSITORY, ShellCase, cases, free_port, main  # noqa: E402
 
-GUIDES = [REPOSITORY / "docs" / name for name in ("shell.md", "shell-locks.md", "shell-copying.md")]
+GUIDE = REPOSITORY / "docs" / "shell.md"
 REFERENCE = REPOSITORY / "docs" / "shell-reference.md"
 ON_SEVERAL_HOSTS = "Run a cron job on one of several hosts"  # tests/manual/jobs.py replays it
 WITH_OLD_NODES = "Delete old nodes"  # cleanup.py replays it
@@ -139,13 +139,7 @@ class TranscriptCase(ShellCase):
 
 class Transcripts(TranscriptCase):
     def test_the_guide_tells_what_happens(self):
-        self.replay_page(GUIDES[0])
-
-    def test_the_page_on_locks_shows_real_output(self):
-        self.replay_page(GUIDES[1], least=2)
-
-    def test_the_page_on_copying_shows_real_output(self):
-        self.replay_page(GUIDES[2], least=10)
+        self.replay_page(GUIDE, least=20)
 
     def test_further_commands_and_errors_print_their_transcripts(self):
         self.replay_page(FURTHER)
