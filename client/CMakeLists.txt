@@ -1,5 +1,5 @@
 paddock_room(client/session LINKS protocol/base protocol/jute protocol/client protocol/sasl)
-paddock_room(client PCH paddock_pch_asio
+paddock_room(client FLAT PCH paddock_pch_asio
   LINKS client/session protocol/base protocol/certs protocol/errands protocol/gssapi protocol/jute protocol/client protocol/sasl
   paddock_asio)
 paddock_room(client/recipes PCH paddock_pch_asio
@@ -12,6 +12,7 @@ target_link_libraries(client_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nl
 
 include(PaddockSharedLibrary)
 paddock_shared_library(client_recipes client_cli)
+paddock_export_path(paddock_shared PRIVATE client/facade)
 target_precompile_headers(paddock_shared REUSE_FROM paddock_pch_asio)
 set_target_properties(paddock_shared PROPERTIES UNITY_BUILD ${PADDOCK_UNITY} LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/lib")
 if(NOT PADDOCK_SANITIZE)  # a sanitizer's runtime is part of the program

@@ -9,6 +9,8 @@
 # Files of a room are compiled twelve at a time as one (PADDOCK_UNITY), so names in their anonymous namespaces are unique
 # in the room.
 #
+# With FLAT, a room exports only the headers in its own folder, because its subfolders are other rooms.
+#
 # PARTIAL exports single headers of a room as a target of their own:
 #
 #   paddock_headers(server/store contract.h LINKS protocol/base)      -> target `server_store_contract`
@@ -56,8 +58,19 @@ function(paddock_export_path target scope path)
   target_include_directories(${target} ${scope} "$<BUILD_INTERFACE:${root}>")
 endfunction()
 
+# Has a root of its own. An older build may have left a link to the whole folder, and a link made through it would replace a source.
+function(paddock_export_flat target scope room)
+  set(root "${CMAKE_BINARY_DIR}/rooms/${target}_flat")
+  file(MAKE_DIRECTORY "${root}/${room}")
+  file(GLOB headers CONFIGURE_DEPENDS RELATIVE "${CMAKE_SOURCE_DIR}" "${CMAKE_SOURCE_DIR}/${room}/*.h")
+  foreach(header IN LISTS headers)
+    file(CREATE_LINK "${CMAKE_SOURCE_DIR}/${header}" "${root}/${header}" SYMBOLIC)
+  endforeach()
+  target_include_directories(${target} ${scope} "$<BUILD_INTERFACE:${root}>")
+endfunction()
+
 function(paddock_room room)
-  cmake_parse_arguments(ARG "" "PCH" "LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "FLAT" "PCH" "LINKS" ${ARGN})
   string(REPLACE "/" "_" target "${room}")
   paddock_sources(sources "${room}")
   if(sources)
@@ -75,7 +88,11 @@ function(paddock_room room)
     add_library(${target} INTERFACE)
     set(scope INTERFACE)
   endif()
-  paddock_export_path(${target} ${scope} "${room}")
+  if(ARG_FLAT)
+    paddock_export_flat(${target} ${scope} "${room}")
+  else()
+    paddock_export_path(${target} ${scope} "${room}")
+  endif()
   paddock_link(${target} ${scope} ${ARG_LINKS})
 endfunction()
 
