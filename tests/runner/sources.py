@@ -49,13 +49,20 @@ def checked_files(top=TOP):
 
 
 def changed_since(commit, files, top=TOP):
-    """Returns the files that are new or differ from the commit: all of them if .clang-tidy differs or the commit is missing."""
-    def paths(*arguments):
-        return set(subprocess.run(["git", "-C", top, *arguments], capture_output=True, text=True, check=True).stdout.split("\0"))
+    """Returns the files that are new or differ from the commit: all of them if .clang-tidy differs or the commit is missing.
+
+    A move is no difference, and neither are the includes of the project's headers, which follow a move.
+    """
+    def git(*arguments):
+        return subprocess.run(["git", "-C", top, *arguments], capture_output=True, text=True, check=True).stdout
 
     try:
-        changed = paths("diff", "-z", "--name-only", "--no-renames", "--relative", commit, "--")
-        unchanged = paths("ls-tree", "-rz", "--name-only", commit) - changed
+        listed = git("diff", "-z", "--numstat", "--find-renames", "-l0", '-I^#include "', "--relative", commit, "--")
+        entries = re.findall(r"(\S+\t\S+)\t(?:\0([^\0]+)\0)?([^\0]+)\0", listed)  # counts, the path before a move, the path
+        moved = {path for _, before, path in entries if before}
+        changed = {path for counts, _, path in entries if counts != "0\t0"}
+        gone = {before for _, before, _ in entries}
+        unchanged = (set(git("ls-tree", "-rz", "--name-only", commit).split("\0")) - gone | moved) - changed
     except (OSError, subprocess.CalledProcessError):
         print(f"this checkout does not have the commit {commit}, so all files are checked", flush=True)
         return files

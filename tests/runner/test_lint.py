@@ -57,6 +57,22 @@ class Selection(ProjectCase):
         self.write(".clang-tidy", "Checks: '*'\n")
         self.assertEqual(sources.changed_since("HEAD~", files, self.top), files)
 
+    def test_a_move_and_the_includes_that_follow_it_are_no_change(self):
+        def write_all(directory):
+            for name in ("moved", "edited"):
+                self.write(f"{directory}/{name}.cpp", f'#include "{directory}/a.h"\n' + f"int {name}();\n" * 9)
+            self.write("user.cpp", f'#include "{directory}/a.h"\nint user();\n')
+
+        write_all("old")
+        self.commit()
+        (self.top / "old").rename(self.top / "new")
+        write_all("new")
+        self.write("new/edited.cpp", (self.top / "new/edited.cpp").read_text() + "int more;\n")
+        self.commit()
+        self.write("old/moved.cpp", "int another;\n")
+        files = ["new/moved.cpp", "user.cpp", "new/edited.cpp", "old/moved.cpp"]
+        self.assertEqual(sources.changed_since("HEAD~", files, self.top), files[2:])
+
     def test_without_git_every_file_is_checked_unless_it_is_exempt_or_generated(self):
         for path in ("a.cpp", "tests/b.py", "docs/build/c.py", "build/d.cpp", "tests/node_modules/e.js", "tests/fuzz/corpus/f.py"):
             self.write(path)
