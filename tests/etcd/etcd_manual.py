@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the examples of docs/etcd.md and docs/migrating-etcd.md, and compares their output. Only the addresses are changed.
+"""Runs the examples of docs/etcd.md and docs/migrating-others.md, and compares their output. Only the addresses are changed.
 
   etcd_manual.py SERVER --shell PROGRAM [--directory DIR]
 """
@@ -15,7 +15,7 @@ from manual.pages import TOP, code_blocks
 from manual.readme import commands_in
 
 PAGE = TOP / "docs/etcd.md"
-MOVING_IN = TOP / "docs/migrating-etcd.md"
+MOVING_IN = TOP / "docs/migrating-others.md"
 INTERRUPT = "^C"  # ends the output of a command that does not exit by itself
 
 

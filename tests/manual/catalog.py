@@ -86,10 +86,10 @@ OTHER_TASKS = {
     "Scale an ensemble on Kubernetes": "kubernetes.md",
     "Enable etcd's authentication": "etcd.md",
     "Take an etcd snapshot": "etcd.md",
-    "Add an etcd member": "etcd-members.md",
-    "Remove or replace an etcd member": "etcd-members.md",
-    "Migrate from etcd": "migrating-etcd.md",
-    "Go back to etcd": "migrating-etcd.md",
+    "Add an etcd member": "etcd.md",
+    "Remove or replace an etcd member": "etcd.md",
+    "Migrate from etcd": "migrating-others.md",
+    "Go back to etcd": "migrating-others.md",
 }
 
 
