@@ -14,6 +14,7 @@ paddock_room(protocol/jute LINKS protocol/base Boost::headers)
 paddock_room(protocol/client LINKS protocol/base protocol/jute)
 paddock_room(protocol/config LINKS protocol/base)
 paddock_room(protocol/membership LINKS protocol/base)
+paddock_headers(protocol/reports memory_levels.h)
 paddock_room(protocol/reports LINKS protocol/base protocol/membership nlohmann_json::nlohmann_json)
 paddock_room(protocol/services LINKS protocol/base)
 # It is installed with the client, whose users need no JSON library.

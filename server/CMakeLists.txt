@@ -25,7 +25,7 @@ paddock_room(server/replica LINKS protocol/jute protocol/quorum server/replica/a
   server/store/directory/layout)
 paddock_room(server/zookeeper LINKS protocol/jute protocol/sasl server/replica/api server/store/space_budget)
 paddock_room(server/etcd LINKS protocol/base protocol/config protocol/etcd protocol/etcd_snapshot znode server/replica/api/front_end
-  OpenSSL::Crypto crypt)
+  protocol/reports/memory_levels OpenSSL::Crypto crypt)
 paddock_room(server/store LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   server/etcd_entry/member_layout leveldb::leveldb ZLIB::ZLIB)
 target_link_libraries(server_store PRIVATE protocol_config)
@@ -63,7 +63,7 @@ set_source_files_properties("${CMAKE_SOURCE_DIR}/server/http/http2_session.cpp" 
 
 paddock_room(server/etcd/port PCH paddock_pch_asio LINKS protocol/base protocol/etcd server/http server/net ZLIB::ZLIB paddock_asio)
 
-paddock_room(server/system LINKS protocol/base server/config server/logging)
+paddock_room(server/system LINKS protocol/base protocol/reports/memory_levels server/config server/logging)
 target_link_libraries(server_system PRIVATE protocol_version)
 
 paddock_room(server/discovery LINKS protocol/base protocol/client protocol/services protocol/txn znode server/http/messages

@@ -247,7 +247,7 @@ void Calls::begin_sort() {
 // No wait helps a transaction that sorts the keyspace a hundred times.
 bool Calls::is_sort_too_large(const Call& call) {
   if (call.sort_bytes() > host_.options().max_pending_bytes) return true;
-  if (!host_.memory().refuses(call.sort_bytes(), MemoryUse::kSmallCallPercent)) return false;
+  if (!host_.memory().refuses(call.sort_bytes(), memory_levels::kEtcdSmallCalls)) return false;
   host_.note_refusal(call.id);
   return true;
 }

@@ -104,7 +104,7 @@ bool Calls::has_room_for(const Call& call) {
   const bool is_small = call.bytes <= kSmallCallBytes;
   const size_t max_bytes = host_.options().max_pending_bytes;
   if (pending_bytes_ > max_bytes + (is_small ? max_bytes / 4 : 0)) return false;
-  const int64_t percent = is_small ? MemoryUse::kSmallCallPercent : MemoryUse::kLargeCallPercent;
+  const int64_t percent = is_small ? memory_levels::kEtcdSmallCalls : memory_levels::kEtcdLargeCalls;
   if (!host_.memory().refuses(pending_bytes_, percent)) return true;
   host_.note_refusal(call.id);
   return false;

@@ -174,7 +174,7 @@ void Housekeeping::release_deleted_keys() {
 void Housekeeping::note_memory(MemoryUse memory) {
   memory_ = memory;
   is_near_memory_limit_ =
-      memory.reaches(is_near_memory_limit_ ? MemoryUse::kRecoveredPercent : MemoryUse::kFullPercent);
+      memory.reaches(is_near_memory_limit_ ? memory_levels::kEtcdRecovered : memory_levels::kEtcdFull);
 }
 
 bool Housekeeping::is_voter(uint64_t member) const {

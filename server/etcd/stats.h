@@ -9,20 +9,12 @@
 #include <vector>
 
 #include "protocol/etcd/methods.h"
+#include "protocol/reports/memory_levels.h"
 
 namespace paddock::etcd {
 
-// The memory of the server's process.
+// The memory of the server's process. Each `percent` is one of memory_levels.
 struct MemoryUse {
-  // The shares of the limit at which the server raises and clears NOSPACE. ZooKeeper's writes fail from 85 %.
-  static constexpr int64_t kFullPercent = 75;
-  static constexpr int64_t kRecoveredPercent = 70;
-  // From these shares on, new watchers and calls are refused. All but small calls stop short of NOSPACE,
-  // because that alarm would stop the writes on all servers. Requests that wait leave room for admitted ones.
-  static constexpr int64_t kWaitingRequestPercent = 66;
-  static constexpr int64_t kWatcherPercent = 73;
-  static constexpr int64_t kLargeCallPercent = 72;
-  static constexpr int64_t kSmallCallPercent = 90;
   static constexpr size_t kMinAssuredBytes = size_t{8} << 20;
 
   int64_t resident_bytes = 0;
@@ -30,10 +22,10 @@ struct MemoryUse {
   size_t buffer_bytes = SIZE_MAX;  // clients wait while one kind of buffer holds more
 
   bool reaches(int64_t percent) const {
-    return limit_bytes > 0 && resident_bytes >= limit_bytes / 100 * percent;
+    return limit_bytes > 0 && resident_bytes >= memory_levels::bytes_at(percent, limit_bytes);
   }
   int64_t room_below(int64_t percent) const {
-    return limit_bytes > 0 ? limit_bytes / 100 * percent - resident_bytes : INT64_MAX / 2;
+    return limit_bytes > 0 ? memory_levels::bytes_at(percent, limit_bytes) - resident_bytes : INT64_MAX / 2;
   }
   // Whether watchers or calls that hold `bytes` must not grow. They keep 1/16 of the limit, so that a full
   // server still serves reads, watches and deletions.

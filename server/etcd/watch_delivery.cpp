@@ -12,8 +12,6 @@ namespace {
 // A response ends with the revision that reaches this size. A larger revision is a LargeRevision. It is below
 // the 256 KiB from which each allocation maps new pages (server/system/process.cpp).
 constexpr size_t kEventBatchBytes = size_t{224} << 10;
-// From this share of the memory limit on, watchers that catch up get small responses.
-constexpr int64_t kSmallBatchPercent = 58;
 // Smaller events are cheaper to copy than to count in advance.
 constexpr size_t kMinReservedEventBytes = 1024;
 constexpr int64_t kUnitsPerEvent = 2;
@@ -106,7 +104,7 @@ void Watches::deliver(Watcher& watcher, Budget& budget) {
 
 // A full outbox alone proves nothing, because it counts shared events once for each watcher.
 bool Watches::is_tight() const {
-  return host_.outbox().is_full() && host_.memory().reaches(kSmallBatchPercent);
+  return host_.outbox().is_full() && host_.memory().reaches(memory_levels::kEtcdSmallBatches);
 }
 
 // A shorter distance is not worth waiting for the WatchScan.

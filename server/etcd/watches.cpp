@@ -228,7 +228,7 @@ bool Watches::take_request(WatchStream& stream) {
 bool Watches::is_full() const {
   const MemoryUse memory = host_.memory();
   if (memory.limit_bytes == 0) return watcher_bytes_ > host_.options().max_pending_bytes;
-  return memory.refuses(watcher_bytes_, MemoryUse::kWatcherPercent);
+  return memory.refuses(watcher_bytes_, memory_levels::kEtcdWatchers);
 }
 
 // Empty if the watcher may be created.

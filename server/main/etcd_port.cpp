@@ -104,8 +104,7 @@ bool EtcdPort::has_keyspace() const {
 
 void EtcdPort::note_memory(etcd::MemoryUse use) {
   if (!has_keyspace()) return;
-  if (server_)
-    server_->limit_memory(use.buffer_bytes, use.room_below(etcd::MemoryUse::kWaitingRequestPercent));
+  if (server_) server_->limit_memory(use.buffer_bytes, use.room_below(memory_levels::kUploads));
   const bool is_near = service_.note_memory(use);
   if (!std::exchange(was_near_memory_limit_, is_near) && is_near)
     logging::warn("etcd_memory_limit", {{"bytes", use.resident_bytes}, {"limit", use.limit_bytes}});

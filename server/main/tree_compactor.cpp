@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "protocol/reports/memory_levels.h"
 #include "server/system/process.h"
 
 namespace paddock {
@@ -14,8 +15,7 @@ constexpr size_t kSmallestGapsNearLimit = 512 << 10;
 }  // namespace
 
 void TreeCompactor::check(int64_t used_bytes, int64_t limit_bytes) {
-  // Health warns from 70 %.
-  is_near_limit_ = limit_bytes > 0 && used_bytes > limit_bytes / 3 * 2;
+  is_near_limit_ = limit_bytes > 0 && used_bytes > limit_bytes / 3 * memory_levels::kTreeCompactionThirds;
   if (is_running_) return;
   const size_t gaps = unused_bytes();
   lasting_gaps_ = std::min(lasting_gaps_, gaps);

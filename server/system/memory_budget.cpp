@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/reports/memory_levels.h"
+
 namespace paddock {
 namespace {
 
@@ -12,6 +14,10 @@ constexpr int64_t kSmallestResponseBudget = 4 << 20;  // a few of the largest va
 size_t share_of(int64_t limit_bytes, int64_t divisor) {
   if (limit_bytes == 0) return SIZE_MAX;
   return static_cast<size_t>(std::max(limit_bytes, kSmallestBudgetedLimit) / divisor);
+}
+
+int64_t room_below(int64_t level, int64_t limit_bytes, int64_t used_bytes) {
+  return memory_levels::bytes_at(level, limit_bytes) - used_bytes;
 }
 
 }  // namespace
@@ -29,28 +35,30 @@ MemoryBudget::MemoryBudget(int64_t limit_bytes)
 
 size_t response_budget(int64_t limit_bytes, int64_t other_bytes) {
   if (limit_bytes == 0) return SIZE_MAX;
-  const int64_t free_bytes = std::min(limit_bytes / 10 * 7 - other_bytes, limit_bytes / 4);
+  const int64_t free_bytes =
+      std::min(room_below(memory_levels::kBuffers, limit_bytes, other_bytes), limit_bytes / 4);
   return static_cast<size_t>(std::max({free_bytes, limit_bytes / 128, kSmallestResponseBudget}));
 }
 
 size_t response_ceiling(int64_t limit_bytes, int64_t other_bytes, bool has_keyspace) {
-  const int64_t free_bytes = limit_bytes / 100 * (has_keyspace ? 73 : 80) - other_bytes;
+  const int64_t free_bytes = room_below(memory_levels::clients_level(has_keyspace), limit_bytes, other_bytes);
   return static_cast<size_t>(std::clamp(free_bytes, limit_bytes / 32, limit_bytes / 2));
 }
 
 size_t buffer_budget(int64_t limit_bytes, int64_t used_bytes) {
   if (limit_bytes == 0) return SIZE_MAX;
-  const int64_t free_bytes = limit_bytes / 10 * 7 - used_bytes;
+  const int64_t free_bytes = room_below(memory_levels::kBuffers, limit_bytes, used_bytes);
   return static_cast<size_t>(std::max({free_bytes / 3, limit_bytes / 64, kSmallestResponseBudget}));
 }
 
 int64_t upload_room(int64_t limit_bytes, int64_t used_bytes) {
-  return limit_bytes == 0 ? INT64_MAX / 2 : limit_bytes / 100 * 66 - used_bytes;
+  return limit_bytes == 0 ? INT64_MAX / 2 : room_below(memory_levels::kUploads, limit_bytes, used_bytes);
 }
 
 size_t list_cache_budget(int64_t limit_bytes, int64_t other_bytes) {
   if (limit_bytes == 0) return SIZE_MAX;
-  return static_cast<size_t>(std::max(limit_bytes / 100 * 68 - other_bytes, limit_bytes / 64));
+  const int64_t free_bytes = room_below(memory_levels::kListCache, limit_bytes, other_bytes);
+  return static_cast<size_t>(std::max(free_bytes, limit_bytes / 64));
 }
 
 void DiskBacklog::logged(DiskSeq seq, size_t bytes) {

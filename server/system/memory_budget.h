@@ -1,6 +1,6 @@
 // The shares of paddock.maxMemoryMiB that a server's queues may take, and the count of what waits for its
-// disks. A server refuses growth at 85 % of the limit (memory_gauge.h), so the queues that can fill at the
-// same time must fit into the rest. The functions below give clients the memory that is free. Pure.
+// disks. A server refuses growth at memory_levels::kFull, so the queues that can fill at the same time must
+// fit into the rest. The functions below give clients the memory that is free. Pure.
 #pragma once
 
 #include <cstddef>

@@ -4,12 +4,15 @@
 #include <cstdlib>
 #include <utility>
 
+#include "protocol/reports/memory_levels.h"
 #include "server/system/clock.h"
 #include "server/system/process.h"
 #include "server/system/room_left.h"
 
 namespace paddock {
 namespace {
+
+using memory_levels::bytes_at;
 
 constexpr int64_t kMeasurementIntervalMs = 100;
 constexpr int64_t kMeasurementsPerLimit = 256;  // while the contents change
@@ -21,19 +24,8 @@ constexpr int64_t kMinTrimPauseMs = 250;
 constexpr int64_t kMaxTrimPauseMs = 10'000;
 constexpr int64_t kPausePerTrimTime = 50;
 
-constexpr int64_t kWarningPercent = 70;  // where health warns, and where etcd's alarm is cleared
-constexpr int64_t kTrimPercent = 80;
-constexpr int64_t kGrowthPercent = 85;
-constexpr int64_t kHistoryPercent = 92;
-constexpr int64_t kDropPercent = 94;
-// The history cannot drop what its thread is writing, and a disk may hang.
-constexpr int64_t kLastPercent = 96;
 // The history writes a mebibyte at a time, and must be able to collect the next one meanwhile.
 constexpr int64_t kMinHistoryReserve = 3 << 20;
-
-int64_t percent_of(int64_t limit, int64_t percent) {
-  return limit / 100 * percent;
-}
 
 }  // namespace
 
@@ -101,8 +93,9 @@ bool MemoryGauge::wants_trim(Instant now) const {
   if (used_bytes_ > limit_ / 2 && peak_tree_bytes_ - measured_.tree_bytes >= limit_ / 16) return true;
   if (now < next_trim_) return false;
   const bool may_warn = measured_.has_keyspace || enforced_limit_bytes() > 0;
-  if (may_warn && used_bytes_ >= percent_of(limit_, kWarningPercent)) return true;
-  return measured_.history_bytes > history_reserve() && used_bytes_ > percent_of(limit_, kTrimPercent);
+  if (may_warn && used_bytes_ >= bytes_at(memory_levels::kWarning, limit_)) return true;
+  return measured_.history_bytes > history_reserve() &&
+         used_bytes_ > bytes_at(memory_levels::kTrimForHistory, limit_);
 }
 
 int64_t MemoryGauge::enforced_limit_bytes() const {
@@ -111,8 +104,8 @@ int64_t MemoryGauge::enforced_limit_bytes() const {
 
 bool MemoryGauge::is_too_full() const {
   const int64_t limit = enforced_limit_bytes();
-  return limit > 0 && (committed_bytes() > percent_of(limit, kGrowthPercent) ||
-                       used_bytes_ > percent_of(limit, kLastPercent));
+  return limit > 0 && (committed_bytes() > bytes_at(memory_levels::kFull, limit) ||
+                       used_bytes_ > bytes_at(memory_levels::kLastResort, limit));
 }
 
 // With this much, ordinary changes are recorded however full the server is.
@@ -121,13 +114,14 @@ int64_t MemoryGauge::history_reserve() const {
 }
 
 bool MemoryGauge::must_drop_history() const {
-  return used_bytes_ > percent_of(limit_, kDropPercent) && measured_.history_bytes > 2 * history_reserve();
+  return used_bytes_ > bytes_at(memory_levels::kHistoryDrop, limit_) &&
+         measured_.history_bytes > 2 * history_reserve();
 }
 
 size_t MemoryGauge::history_room(int64_t history_bytes) const {
   if (limit_ == 0) return SIZE_MAX;
   const int64_t allowed =
-      std::max(percent_of(limit_, kHistoryPercent) - committed_bytes(), history_reserve());
+      std::max(bytes_at(memory_levels::kHistoryPause, limit_) - committed_bytes(), history_reserve());
   return static_cast<size_t>(std::max<int64_t>(allowed - history_bytes, 0));
 }
 

@@ -7,13 +7,8 @@
 // *Data* is all of that memory except the changes that wait for the history's disk. The history can give its
 // memory up, so it is never the reason why a write is refused.
 //
-//   70 %  data      health warns (protocol/reports/health.h)
-//   75 %  data      etcd's writes are refused (etcd::MemoryUse)
-//   85 %  data      ZooKeeper's writes that add data are refused; only for enforced_limit_bytes()
-//   92 %  process   the history stops recording
-//   94 %  process   the history drops the changes that wait
-//
-// The queues of memory_budget.h fit between the second level and the limit.
+// protocol/reports/memory_levels.h has the levels. Data counts against those up to kEtcdSmallCalls, and the
+// whole process against the others. Only enforced_limit_bytes() refuses ZooKeeper's writes.
 //
 // Owner: Host. Threads: the loop thread.
 #pragma once
