@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What the manual says about other libraries: other_libraries.py SERVER --programs DIRECTORY --shell PROGRAM --commit COMMIT
 
-It runs each row of the table in recipes.md, and the examples of fencing.md. COMMIT is the previous release."""
+It runs each row of the table in recipes.md, and the fencing examples of guarantees.md. COMMIT is the previous release."""
 import functools
 import itertools
 import queue
@@ -20,7 +20,7 @@ from harness.agent import Agent
 from harness.go import write_module
 from harness.java import SHORT_RUN
 from kazoo.client import KazooClient
-from pages import TOP, blocks
+from pages import TOP, code_blocks
 from relay import Relay
 
 PATIENCE_S = 120
@@ -214,8 +214,8 @@ def table():
 
 
 class Fencing(Case):
-    def source(self, template, heading):
-        [example] = blocks(TOP / "docs/fencing.md", heading)
+    def source(self, template, language):
+        [example] = (block.text for block in code_blocks(TOP / "docs/guarantees.md") if block.language == language)
         return template.replace("SESSION", str(SESSION_S)).replace("EXAMPLE", textwrap.dedent(example))
 
     def check_example(self, *command):
@@ -237,14 +237,14 @@ class Fencing(Case):
         self.assertLess(*tokens)
 
     def test_kazoo_stops_after_a_deletion_and_before_an_expiry(self):
-        self.check_example(sys.executable, "-c", self.source(KAZOO_EXAMPLE, "kazoo"))
+        self.check_example(sys.executable, "-c", self.source(KAZOO_EXAMPLE, "python"))
 
     def test_curator_stops_after_a_deletion_and_before_an_expiry(self):
-        (self.directory / "Example.java").write_text(self.source(CURATOR_EXAMPLE, "Curator"))
+        (self.directory / "Example.java").write_text(self.source(CURATOR_EXAMPLE, "java"))
         self.check_example("java", *SHORT_RUN, "-cp", curator.fetch("5.4.0") + "/*", self.directory / "Example.java")
 
     def test_go_stops_after_a_deletion_and_before_an_expiry(self):
-        self.check_example(build_go(self.directory / "go", self.source(GO_EXAMPLE, "Go")))
+        self.check_example(build_go(self.directory / "go", self.source(GO_EXAMPLE, "go")))
 
 
 if __name__ == "__main__":

@@ -73,7 +73,7 @@ class Job(Enum):
 
 # The tasks whose tests do not take their commands through Job, with their pages.
 OTHER_TASKS = {
-    "Protect a resource with fencing tokens": "fencing.md",
+    "Protect a resource with fencing tokens": "guarantees.md",
     "Test a Python program with pytest": "python-testing.md",
     "Run a server for development and tests": "dev-server.md",
     "Wait until a server is ready": "shell.md",

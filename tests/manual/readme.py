@@ -17,10 +17,10 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.servers import free_ports_at
-from manual.pages import TOP, blocks, code_blocks
+from manual.pages import TOP, code_blocks
 
 README, TUTORIAL = TOP / "README.md", TOP / "docs/tutorial.md"
-FENCING, LIBRARY = TOP / "docs/fencing.md", TOP / "docs/library.md"
+FENCING, LIBRARY = TOP / "docs/guarantees.md", TOP / "docs/library.md"
 # scripts/ensemble derives each server's quorum, election and admin port from its client port.
 PORT_OFFSETS = [kind + server for kind in (0, 707, 1707, 5899) for server in range(6)]
 TUTORIAL_PORT = 2191
@@ -93,7 +93,7 @@ class Examples(ReadmeCase):
         self.replay(README)
 
     def test_the_kazoo_fencing_example_writes_increasing_tokens(self):
-        [example] = blocks(FENCING, "kazoo")
+        [example] = (block.text for block in code_blocks(FENCING) if block.language == "python")
         program = (f"import threading\nfrom kazoo.client import KazooClient\nzk = KazooClient('{self.start_standalone()}')\nzk.start(60)\n"
                    f"write = print\n{example}\n{example}\nzk.stop()")
         first, second = map(int, subprocess.check_output([sys.executable, "-c", program], text=True).split())
