@@ -59,7 +59,7 @@ class Job(Enum):
     MIGRATE = "Migrate from Apache ZooKeeper", "migrating.md", "In place"
     MIGRATE_TO_NEW_MACHINES = "Migrate to new machines", "migrating.md", "On new machines"
     MIGRATE_TO_NEW_NAMES = "Migrate to new machines", "migrating.md", "Under new names"
-    RETURN_TO_APACHE = "Return to Apache ZooKeeper", "leaving.md", "One server"
+    RETURN_TO_APACHE = "Return to Apache ZooKeeper", "migrating.md", "One server"
 
     def __init__(self, task, page, heading):
         self.task, self.page, self.heading = task, TOP / "docs" / page, heading
