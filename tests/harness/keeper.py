@@ -1,4 +1,4 @@
-"""ClickHouse Keeper's protocol extensions (docs/clickhouse.md): requests, and a session that starts as ClickHouse's does.
+"""ClickHouse Keeper's protocol extensions (docs/compatibility.md): requests, and a session that starts as ClickHouse's does.
 
 A result is the decoded response or an `Error`. The result of a multi or multiRead is the list of its parts' results. Decoding is
 as strict as ClickHouse's: a part of another type, or a byte too many, fails the test.

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""ClickHouse Keeper's protocol extensions, through a client that sends the raw protocol (docs/clickhouse.md).
+"""ClickHouse Keeper's protocol extensions, through a client that sends the raw protocol (docs/compatibility.md).
 
   keeper_extensions.py SERVER --shell PADDOCK [--directory DIR] [test names]
 """
@@ -621,7 +621,7 @@ class Large(KeeperCase):
                     (list_with_data("/", watch=True), Error.OPERATION_TIMEOUT))
 
     def test_with_the_settings_of_the_manual_large_multis_cause_no_election(self):
-        manual = (Path(__file__).resolve().parents[2] / "docs/clickhouse.md").read_text()
+        manual = (Path(__file__).resolve().parents[2] / "docs/compatibility.md").read_text()
         self.start_ensemble(settings=dict(line.split("=") for line in manual.split("```properties")[1].split("```")[0].split()))
         session = self.connect(self.with_role("follower"))
         session.build(create("/map"))
