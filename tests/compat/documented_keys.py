@@ -2,7 +2,7 @@
 """The manual has every setting, log event and four-letter word of the server, and none that the server does not have.
 
 docs/configuration.md is held against server/config and the keys that SIGHUP takes over, docs/log-events.md against the names and fields of
-the events that the server logs, and docs/four-letter-words.md against the words that it knows.
+the events that the server logs, and docs/admin-port.md against the words that it knows.
 """
 import re
 import sys
@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 TOP = Path(__file__).resolve().parents[2]
-KEYS, EVENTS, WORDS = "docs/configuration.md", "docs/log-events.md", "docs/four-letter-words.md"
+KEYS, EVENTS, WORDS = "docs/configuration.md", "docs/log-events.md", "docs/admin-port.md"
 # Their names are an operator's choice, or are read by zab::MembershipLines.
 FREE = {"server.N", "group.N", "weight.N", "version", "authProvider.N", "paddock.reader.NAME"}
 STRING = r'"(?:[^"\\\n]|\\.)*"'
@@ -141,7 +141,7 @@ def wrong_events():
 
 def wrong_words():
     known = names_in(table("server/admin/four_letter_words.cpp", "kWords"))
-    listed = set(re.findall(r"(?m)^\| `(\w+)` \|", (TOP / WORDS).read_text()))
+    listed = set(re.findall(r"(?m)^\| `(\w+)` \|", (TOP / WORDS).read_text().partition("# All words\n")[2]))
     for word in sorted(known - listed):
         yield f"{WORDS}: `{word}` is missing: add a row with its response"
     for word in sorted(listed - known):

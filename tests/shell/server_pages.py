@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Replays docs/limits.md and docs/four-letter-words.md, each on one server with the page's settings: server_pages.py SERVER --shell PADDOCK"""
+"""Replays docs/limits.md and docs/admin-port.md, each on one server with the page's settings: server_pages.py SERVER --shell PADDOCK"""
 import sys
 from pathlib import Path
 
@@ -23,7 +23,7 @@ class ServerPages(TranscriptCase):
         self.follow("limits.md")
 
     def test_the_words_respond_as_shown_and_only_if_they_are_allowed(self):
-        self.follow("four-letter-words.md")
+        self.follow("admin-port.md")
 
 
 if __name__ == "__main__":
