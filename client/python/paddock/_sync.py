@@ -93,6 +93,10 @@ class Lock(_core.LockBase):
     Each use contends separately, so threads may share the object. Inside the block, the calls that the same thread or
     greenlet makes on the connection belong to the lock, as those of Held do. Leaving the block releases the lock, and
     raises LockLost if it was lost, unless another exception is in flight.
+
+    A pooled thread that has entered a block may go on to serve other requests, each in its own contextvars context. Their locks
+    are not nested in this one, but the thread's calls on the connection fail if any block that it has entered is lost. A
+    generator shares its context with its caller, so use acquire() there.
     """
 
     def __init__(self, request: _core.LockRequest) -> None:
@@ -102,6 +106,9 @@ class Lock(_core.LockBase):
         """Waits for the lock, and returns a handle that any thread may release.
 
         The lock belongs to no thread: only the handle's own calls are fenced, and a second acquire() waits for the first.
+
+        `with handle:` gives it the behavior of a block. A handle that is acquired inside another lock's block is lost when that
+        block ends.
         """
         return self._take(_core.Claim(self._request), for_block=False)
 
@@ -218,7 +225,11 @@ class Calls:
         return Lock(_core.LockRequest(self._scope, "write_lock", path, timeout, cancel, min_hold=min_hold))
 
     def semaphore(self, path: str, permits: int, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
-        """Like lock(), but admits `permits` holders. All of them must give the same number."""
+        """Like lock(), but admits `permits` holders. All of them must give the same number.
+
+        To change the number, write it while nobody holds the semaphore, as in set(path, b"4"). Do not put the path below that of
+        another semaphore, which would count it as a holder.
+        """
         return Lock(_core.LockRequest(self._scope, "semaphore", path, timeout, cancel, permits))
 
     def lead(self, path: str, work: "Callable[[Held], object]", *, shutdown: Event | None = None) -> None:
@@ -228,6 +239,9 @@ class Calls:
         is_lost() true, but the leader can still read and write to save its state. An exception from `work` ends the
         campaign and passes on, unless it reports only the loss of the leadership. UnknownOutcome and Unavailable always end
         only the term: lead() logs a warning, and campaigns again after 1 s.
+
+        The same applies to an ExceptionGroup of these errors. If no server answers a write after `shutdown`, lead() logs the
+        error and returns. After close(), it raises Closed, unless an atexit handler has called close().
         """
         wrong_work = "lead() needs a plain function; use paddock.aio for `async def`, and no generator"
         is_lazy = inspect.iscoroutinefunction(work) or inspect.isgeneratorfunction(work) or inspect.isasyncgenfunction(work)
@@ -276,6 +290,10 @@ class Calls:
 
         `service` is a name such as "web", which stands for "/services/web", or such a path with another base. The instance
         replaces one with the same address and port. DNS, Consul's API, `paddock service` and Curator see it.
+
+        With a chroot, the discovery ports see it only if their base path includes the chroot. A missing base is created so that
+        everyone may read it and add services. If another client disables the instance, that lasts until its health or session
+        changes.
         """
         return InstanceRegistration(_core.RegisteredInstance(self._scope, service, address, port, tags, metadata, timeout))
 
@@ -387,6 +405,11 @@ class Connection(Calls):
 
         It waits for that, unless the caller is inside a lock's block or a handle from acquire() has not been released.
         It releases no handle, and logs a warning for each.
+
+        If another thread holds a lock when the process exits, the outcome depends on close(). Without it, the session expires
+        after its timeout. With TLS or SASL, the process then ends before OpenSSL frees its state, which can skip the exit
+        handlers of other C libraries. After close(), the process waits up to 2 s for other threads to release their locks. The
+        session ends if no lock remains, or if no other Python thread is alive.
         """
         run(self._client.close())
 
@@ -408,6 +431,14 @@ def connect(servers: str | None = None, *, profile: File | None = None, session_
     layout: the library with which locks, elections and groups are shared. "both" has no semaphores.
     id: what others see as the holder or leader. The default is "host:pid".
     private_nodes: only clients with the same login or certificate may use the nodes that this one creates.
+
+    Reads and writes run on about 40 native threads, and further ones are queued. Locks, releases and close() are never queued.
+    Each event loop, and each waiting thread or greenlet, uses one file descriptor. No Python code runs on the native threads, so
+    a program without an event loop gets log messages during its next call, wait or check().
+
+    A forked child gets its own session. There, the parent's locks count as lost, and its watches raise Forked. If the client is
+    making its first connection, fork() waits for it, for 2 s if no server answers. If the client is reconnecting, the child can
+    inherit a locked mutex of OpenSSL or the resolver, and hang.
     """
     fields = _core.connection_fields(servers, profile, session_timeout, layout, id, tls, login, private_nodes)
     return Connection(_core.Client(fields, _current_owner, is_async=False))

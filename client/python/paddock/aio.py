@@ -7,6 +7,11 @@
 Cancellation cannot stop code that blocks the loop or runs in a thread, so call held.check() and use held.fence there too.
 Any task of any event loop may use a connection. Cancelling a wait removes its node. A cancelled write may still happen.
 The writes of a connection take effect in the order in which they start, and a read sees the writes that started before it.
+
+Waiting writes share a transaction, even if they belong to different locks, and a lost lock fails only its own. A call that times
+out or loses its lock while it waits for earlier ones raises Unavailable or LockLost, and is never sent. Before a larger
+transaction than so far, the client tests that size with a read. If the server then closes the connection, the client sends
+smaller ones.
 """
 import asyncio
 import inspect
@@ -130,6 +135,10 @@ class Lock(_core.LockBase):
 
     Each use contends separately, so tasks may share the object. Inside the block, the calls that the same task makes on
     the connection belong to the lock, as those of Held do. A loss cancels the block, which then raises LockLost.
+
+    If the work still runs 2 s after its cancellation, a warning names the lock. It is not cancelled again, because that would
+    abort its `finally` clauses. Before Python 3.13, a block that has caught the failure of a TaskGroup can raise CancelledError
+    instead of LockLost.
     """
 
     def __init__(self, request: _core.LockRequest) -> None:
@@ -278,6 +287,8 @@ class Calls:
 
         To end it, cancel the task or set `shutdown`. That cancels the work too, unless it has already seen is_lost() become
         true. In both cases the work can still write, for example in a `finally` clause.
+
+        In a task group of anyio, use `shutdown`: anyio cancels repeatedly, which also interrupts a shielded `finally` clause.
         """
         if not callable(work):
             raise TypeError(_WRONG_WORK)
