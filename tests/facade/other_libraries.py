@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What the manual says about other libraries: other_libraries.py SERVER --programs DIRECTORY --shell PROGRAM --commit COMMIT
 
-It runs each row of the table in recipes.md, and the fencing examples of guarantees.md. COMMIT is the previous release."""
+It runs each row of the table in client.md, and the fencing examples of guarantees.md. COMMIT is the previous release."""
 import functools
 import itertools
 import queue
@@ -205,7 +205,7 @@ class Table(Case):
 
 def table():
     """{library: [(its recipes, our layouts, our calls)]}"""
-    section = (TOP / "docs/recipes.md").read_text().split("### Sharing locks with other libraries")[1].split("\n#")[0]
+    section = (TOP / "docs/client.md").read_text().split("### Sharing locks with other libraries")[1].split("\n#")[0]
     rows = {}
     for line in [line for line in section.splitlines() if line.startswith("| ")][1:]:
         library, *cells = line.strip("| ").split(" | ")

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """The C++ examples of the README and the manual: manual.py SERVER --build BUILD-DIRECTORY [--cmake PROGRAM] [--compiler PROGRAM]
 
-Each program is built with the installed library, and must print the text block that follows it. A block of library.md or recipes.md without a main()
-continues the first program of that page. The other blocks are compiled as the body of a function."""
+Each program is built with the installed library, and must print the text block that follows it. A block without a main() in library.md, or among the
+recipes of client.md, continues the first program there. The other blocks are compiled as the body of a function."""
 import os
 import re
 import subprocess
@@ -14,6 +14,7 @@ from harness import cases
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 ADDRESS = "127.0.0.1:2181"
+EXAMPLE = re.compile(r"^```cpp\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?", re.MULTILINE | re.DOTALL)
 INCLUDE = re.compile(r"^#include .*\n", re.MULTILINE)
 # Without the precompiled header, each program would parse Asio again.
 PROJECT = """cmake_minimum_required(VERSION 3.25)
@@ -36,17 +37,17 @@ int main() {{}}
 """
 
 
-def examples(page):
-    """Yields (name, code, expected output or None)."""
+def examples(page, start=0, end=sys.maxsize):
+    """Yields (name, code, expected output or None) for the blocks between two offsets."""
     text = (DOCS / page).read_text()
-    for block in re.finditer(r"^```cpp\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?", text, re.MULTILINE | re.DOTALL):
+    for block in EXAMPLE.finditer(text, start, end):
         line = text.count("\n", 0, block.start()) + 1
         yield f"{Path(page).stem}_line_{line}", block[1], block[2]
 
 
-def continued_programs(page):
-    """The examples of the page, each completed with the first program up to the line that declares `zk`."""
-    first, *others = examples(page)
+def continued_programs(found):
+    """The examples, each completed with the first program up to the line that declares `zk`."""
+    first, *others = found
     start = re.match(r".*?(BlockingClient|auto) zk.*?\n", first[1], re.DOTALL)[0]
     yield first
     for name, code, output in others:
@@ -66,7 +67,9 @@ class Manual(cases.ServerCase):
         return done.stdout
 
     def test_every_example_compiles_and_prints_what_the_page_shows(self):
-        found = [*examples("../README.md"), *examples("client.md"), *continued_programs("library.md"), *continued_programs("recipes.md"),
+        recipes = (DOCS / "client.md").read_text().index("\n## Recipes\n")
+        found = [*examples("../README.md"), *examples("client.md", end=recipes), *continued_programs(examples("library.md")),
+                 *continued_programs(examples("client.md", start=recipes)),
                  ("leader", (DOCS / "example-client/leader.cpp").read_text(), "page 1\npage 2\nI am the leader\n")]
         programs = [example for example in found if "int main(" in example[1]]
         server = self.make_server().start()
@@ -88,7 +91,7 @@ class Manual(cases.ServerCase):
                 self.assertEqual(self.run_one(build / name, timeout=120), output)
 
     def test_every_recipe_of_the_table_has_an_example_its_znodes_and_its_failures(self):
-        text = (DOCS / "recipes.md").read_text()
+        text = (DOCS / "client.md").read_text()
         sections = {heading.lower().replace(" ", "-"): body
                     for heading, body in re.findall(r"^## (.*?)\n(.*?)(?=^## |\Z)", text, re.MULTILINE | re.DOTALL)}
         rows = re.findall(r"^\| \[([\w, ]+)\]\(#([\w-]+)\) \|", text, re.MULTILINE)
