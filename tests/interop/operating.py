@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Checks on three machines what docs/bootstrap.md, docs/operating.md and docs/members.md say between their commands, which tests/manual/jobs.py replays.
-Also runs the commands of docs/monitoring.md, docs/admin-port.md and docs/recovery.md, the first ensemble of docs/tls.md, and the recovery of docs/restore.md.
+"""Checks on three machines what docs/secure-ensemble.md, docs/operating.md and docs/members.md say between their commands, which tests/manual/jobs.py replays.
+Also runs the commands of docs/monitoring.md and docs/admin-port.md, the first ensemble of docs/tls.md, and the recoveries of docs/restore.md.
 
   operating.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
 

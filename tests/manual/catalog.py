@@ -9,13 +9,13 @@ from manual.transcripts import scripts
 class Job(Enum):
     """Each value has the task in a reader's words, and the page and the heading of its commands."""
 
-    CREATE = "Create a secure ensemble", "secure-ensemble.md", "Create the ensemble"
-    BOOTSTRAP = "Create an ensemble by hand", "bootstrap.md", "Bootstrap three servers"
+    CREATE = "Create a secure ensemble", "secure-ensemble.md", "Create a secure ensemble"
+    BOOTSTRAP = "Create an ensemble by hand", "secure-ensemble.md", "Create an ensemble by hand"
     CREATE_WITH_OWN_CA = "Create an ensemble with your own CA", "tls.md", "Create an ensemble with your own CA"
     ADD_TLS = "Add TLS to a running ensemble", "tls.md", "Add TLS to a running ensemble"
 
     ADMIT = "Connect an application", "connecting.md", "Admit an application"
-    PROTECT_NODE = "Protect a node with an ACL", "access-control.md", "Protect a node with an ACL"
+    PROTECT_NODE = "Protect a node with an ACL", "security.md", "Protect a node with an ACL"
     PROTECT_CURATOR = "Keep Curator's nodes private", "connecting.md", "Keep Curator's nodes private"
     PROTECT_KAFKA = "Keep Kafka's nodes private", "connecting.md", "Keep Kafka's nodes private"
     ISOLATE = "Turn isolation on", "isolation.md", "Turn isolation on"
@@ -40,12 +40,12 @@ class Job(Enum):
     REPLACE_SERVER = "Replace a dead server", "members.md", "Replace a server with paddock init"
     REPLACE_SERVER_BY_HAND = "Replace a dead server", "members.md", "Replace a server by hand"
 
-    RENEW = "Renew certificates", "certificates.md", "Renew certificates"
-    REVOKE = "Revoke a key", "certificates.md", "Revoke a key"
-    REVOKE_WITH_OWN_CA = "Revoke a certificate of your own CA", "certificates.md", "Revoke a certificate of your own CA"
-    ADD_ADMINISTRATOR = "Add an administrator", "certificates.md", "Add an administrator"
-    CHANGE_PASSWORD = "Change the super user's password", "certificates.md", "Change the super user's password"
-    REPLACE_CAS = "Replace the CAs", "certificates.md", "Replace the CAs"
+    RENEW = "Renew certificates", "tls.md", "Renew certificates"
+    REVOKE = "Revoke a key", "tls.md", "Revoke a key"
+    REVOKE_WITH_OWN_CA = "Revoke a certificate of your own CA", "tls.md", "Revoke a certificate of your own CA"
+    ADD_ADMINISTRATOR = "Add an administrator", "tls.md", "Add an administrator"
+    CHANGE_PASSWORD = "Change the super user's password", "tls.md", "Change the super user's password"
+    REPLACE_CAS = "Replace the CAs", "tls.md", "Replace the CAs"
 
     SCHEDULE_BACKUPS = "Schedule backups", "backup.md", "Schedule backups"
     UNDO_DELETE = "Undo a delete", "undo.md", "Undo a delete"
@@ -53,8 +53,8 @@ class Job(Enum):
     RESTORE = "Restore the whole ensemble", "restore.md", "Restore the whole ensemble"
     RESTORE_OFFLINE = "Recover from the loss of all disks", "restore.md", "Recover from the loss of all disks"
     REBUILD = "Rebuild under new names", "restore.md", "Rebuild under new names"
-    FORCE_RECOVERY = "Force recovery from a survivor", "recovery.md", "Force recovery from a survivor"
-    QUARANTINE = "Quarantine a server's data", "recovery.md", "Quarantine"
+    FORCE_RECOVERY = "Force recovery from a survivor", "restore.md", "Force recovery from a survivor"
+    QUARANTINE = "Quarantine a server's data", "restore.md", "Quarantine"
 
     MIGRATE = "Migrate from Apache ZooKeeper", "migrating.md", "In place"
     MIGRATE_TO_NEW_MACHINES = "Migrate to new machines", "migrating.md", "On new machines"

@@ -14,6 +14,8 @@ from manual.catalog import Job
 from manual.pages import code_blocks
 from manual.readme import commands_in
 
+OUTPUT = Path(__file__).resolve().with_name("init_output.md")
+
 
 class Init(cases.ServerCase):
     def setUp(self):
@@ -47,12 +49,18 @@ class Init(cases.ServerCase):
         return subprocess.run(command, cwd=self.prod, capture_output=True, check=False).returncode == 0
 
     def test_it_prints_what_the_manual_shows(self):
-        # Each run continues from the one before. The rebuild begins with other servers; init_jobs.py runs it.
+        printed = {}
+        for command, expected in commands_in("\n".join(block.text for block in code_blocks(OUTPUT))):
+            printed[command] = self.paddock(*command.split()[1:]).strip()
+            self.assertEqual((printed[command], self.errors), (expected.strip(), ""))
+        # The rebuild begins with other servers; init_jobs.py runs it.
         later = [block.text for job in (Job.RENEW, Job.ADD_SERVERS) for block in code_blocks(job.page)]
         runs = [text for text in (*Job.CREATE.blocks(), *Job.ADMIT.blocks(), *later) if text.startswith("$ paddock init")]
-        self.assertGreaterEqual(len(runs), 14)
-        for command, expected in commands_in("\n".join(runs)):
-            self.assertEqual((self.paddock(*command.split()[1:]).strip(), self.errors), (expected.strip(), ""))
+        self.assertGreaterEqual(len(runs), 12)
+        for command, shown in commands_in("\n".join(runs)):
+            self.assertIn(command, printed, f"add its output to {OUTPUT.name}")
+            pattern = ".*".join(re.escape(part.strip()) for part in shown.split("..."))
+            self.assertRegex(printed[command], rf"(?s)\A{pattern}\Z")
 
     def test_isolation_and_readers_need_format_3_and_nothing_changes_without_them(self):
         def config():
@@ -318,7 +326,7 @@ class Init(cases.ServerCase):
             self.assertIn("is the directory, and not a server", self.errors)
         for words in ("init prod zk1 zk2 zk3 --ca company.pem", "init prod --key company.key", "--cert company.pem init prod"):
             self.paddock(*words.split())
-            self.assertRegex(self.errors, r"^init ignores --(ca|key|cert), .*docs/security.md#")
+            self.assertRegex(self.errors, r"^init ignores --(ca|key|cert), .*docs/security.md#a-first-ensemble-with-tls")
         for words in ("init prod2 zk1 zk2 zk3 --client web", "init --client web prod", "init prod --client web --observer zk9"):
             self.paddock(*words.split())
             self.assertEqual(self.errors, "")

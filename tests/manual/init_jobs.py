@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Does the jobs of docs/certificates.md and docs/restore.md that follow a leaked key or a disaster, as jobs.py does the ordinary ones.
+"""Does the jobs of docs/tls.md and docs/restore.md that follow a leaked key or a disaster, as jobs.py does the ordinary ones.
 
   init_jobs.py SERVER [--commit RELEASE_0_5_0] [test names]
 
@@ -38,9 +38,6 @@ class KeysCase(JobCase):
     def begin(self):
         self.create()
         self.enter("paddock init prod --client shop")
-
-    def replay_with_shop(self, transcript):
-        return self.replay(transcript.replace("# Clients: web", "# Clients: shop web"))
 
     def start_shop(self):
         self.shell("cp -r prod/clients/shop .")
@@ -85,7 +82,7 @@ class KeysCase(JobCase):
         self.shell(f"paddock drain {stopped}:2281; ssh {stopped} systemctl stop paddockd")
         self.check_writer()
         before = self.starts()
-        self.replay_with_shop(*Job.REVOKE.blocks())
+        self.assertIn("# Clients: shop web", self.follow(Job.REVOKE))
         self.assertEqual((self.starts(), self.check_writer()), (before, []))
         self.restart(stopped, "start")
         self.shell(install("zk1", directory="outdated"))
@@ -105,25 +102,25 @@ class KeysCase(JobCase):
     def change_administrators(self):
         add, remove = Job.ADD_ADMINISTRATOR.blocks()
         before = self.starts()
-        self.replay_with_shop(add)
+        self.replay(add)
         self.assert_admitted("prod/admins/carol/client.pem", "set /shop carol")
         self.shell("paddock --profile prod/admins/carol/carol.profile reconfig -remove 99")
-        self.replay_with_shop(remove)
+        self.replay(remove)
         self.assert_locked_out("prod/admins/carol/client.pem")
         self.hosts["zk1"].run(f"grep carol {CONFIG}", code=1)
         self.assertEqual(self.starts(), before)
 
     def revoke_the_administrator(self):
         self.shell("cp -r prod leaked")
-        self.replay_with_shop(*Job.CHANGE_PASSWORD.blocks())
+        self.follow(Job.CHANGE_PASSWORD)
         self.shell(install("zk1", "--restart", "leaked"))
         self.assert_locked_out("leaked/admin/client.pem")
         self.assert_password_changed("leaked/admin/super-password")
 
     def replace_the_cas(self):
         self.shell("cp -r prod stolen")
-        for transcript, file in zip(Job.REPLACE_CAS.blocks(), ("servers-ca.pem", "client.pem", "servers-ca.pem"), strict=True):
-            self.assertIn(f"give the new {file}", self.replay_with_shop(transcript))
+        for number, file in enumerate(("servers-ca.pem", "client.pem", "servers-ca.pem"), 1):
+            self.assertRegex(self.follow(Job.REPLACE_CAS), f"(?s)# Round {number} of 3.*give the new {file}")
             self.give_to_shop(file)
             self.check_writer()
         self.assertIn("a later round", self.shell(install("zk1", directory="stolen"), code=1))

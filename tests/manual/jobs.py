@@ -261,7 +261,7 @@ class Monitoring(JobCase):
 
 
 class PlainEnsemble(JobCase):
-    """The ensemble that bootstrap.md configures by hand."""
+    """The ensemble that secure-ensemble.md configures by hand."""
 
     def test_the_members_change_with_restarts_and_a_reload(self):
         self.do(self.bootstrap, self.grow_to_five, self.shrink_to_three, self.replace_a_dead_server)
