@@ -12,6 +12,7 @@
 #include <tuple>
 #include <utility>
 
+#include "protocol/config/durable_files.h"
 #include "protocol/config/owned_files.h"
 
 namespace paddock::client::shell {
@@ -68,6 +69,8 @@ Result<std::filesystem::path> final_name(const std::string& name) {
   return make_fault("{}: {}", name, std::strerror(ELOOP));
 }
 
+}  // namespace
+
 // Only root can keep another user as the owner. If the group cannot be kept either, the new group gets no
 // more than the others had. A file system without owners or modes may refuse all of this.
 void copy_permissions(const std::filesystem::path& from, const struct stat& old, int file) {
@@ -83,8 +86,6 @@ void copy_permissions(const std::filesystem::path& from, const struct stat& old,
   if (!keeps_access) mode &= S_IRWXU | S_IRWXO | (mode & S_IRWXO) << 3;
   std::ignore = ::fchmod(file, mode);
 }
-
-}  // namespace
 
 bool names_standard_output(const std::string& name) {
   const auto file = final_name(name);
@@ -150,10 +151,14 @@ Status OutputFile::write(std::string_view bytes) {
 Status OutputFile::commit() {
   if (std::fflush(stream_) != 0) return system_fault();
   if (!temporary_.empty()) {
-    if (::fsync(::fileno(stream_)) != 0 && errno != EINVAL) return system_fault();
+    if (!durable_files::sync(::fileno(stream_))) return system_fault();
     if (!owns_temporary())
       return make_fault("{}: another export to this file has started. Run only one at a time", name_);
-    if (owned_files::rename(temporary_, target_) != 0) return system_fault();
+    if (!durable_files::commit(temporary_, target_)) {
+      // A directory that this user may write but not read cannot be opened for a sync.
+      const bool is_unreadable = errno == EACCES && !owns_temporary();
+      if (!is_unreadable || ::syncfs(::fileno(stream_)) != 0) return system_fault();
+    }
   }
   if (std::fclose(std::exchange(stream_, nullptr)) != 0) return system_fault();
   return ok_status();

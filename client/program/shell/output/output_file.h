@@ -7,8 +7,8 @@
 // It refuses a link that root may not follow (owned_files.h), and anything that another user has put into a
 // shared directory such as /tmp, because that user could redirect or read the output.
 //
-// Owner: one thread. Failure: a regular file keeps its old content until commit() succeeds. A fault names the
-// file and the cause.
+// Owner: one thread. Failure: a regular file keeps its old content, unless only the sync of its directory
+// fails. A fault names the file and the cause.
 #pragma once
 
 #include <sys/stat.h>
@@ -25,6 +25,9 @@ namespace paddock::client::shell {
 // Whether `name` leads to this process's standard output, as /dev/stdout does.
 bool names_standard_output(const std::string& name);
 
+// Gives the open `file` the mode, owner and POSIX ACL of the file `from`, whose status is `old`.
+void copy_permissions(const std::filesystem::path& from, const struct stat& old, int file);
+
 class OutputFile {
  public:
   explicit OutputFile(std::string name) : name_(std::move(name)) {}
@@ -34,7 +37,7 @@ class OutputFile {
 
   // The first call opens the file.
   Status write(std::string_view bytes);
-  // Requires: every write() has succeeded, and there was one.
+  // Makes a regular file and its name durable. Requires: every write() has succeeded, and there was one.
   Status commit();
 
  private:
