@@ -74,7 +74,7 @@ class Job(Enum):
 # The tasks whose tests do not take their commands through Job, with their pages.
 OTHER_TASKS = {
     "Protect a resource with fencing tokens": "guarantees.md",
-    "Test a Python program with pytest": "python-testing.md",
+    "Test a Python program with pytest": "dev-server.md",
     "Run a server for development and tests": "dev-server.md",
     "Wait until a server is ready": "shell.md",
     "Delete old nodes": "shell.md",

@@ -93,7 +93,7 @@ class Fixture(cases.ServerCase):
 
     def test_the_examples_of_the_manual_pass(self):
         require("kazoo")
-        test, conftest = (block.text for block in code_blocks(TOP / "docs/python-testing.md"))
+        test, conftest = (block.text for block in code_blocks(TOP / "docs/dev-server.md") if block.language == "python")
         (self.directory / "conftest.py").write_text(conftest)
         del self.environment["PADDOCKD"]  # the package must find the build's
         self.assertIn("1 passed", self.finish(self.start_pytest(test)))

@@ -18,7 +18,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import ONLINE, cases, missing
 from install.release_number import RELEASE
-from manual.pages import TOP, code_blocks
+from manual.pages import TOP, blocks
 
 NEWEST_ON_RHEL_9 = {"GLIBC": (2, 34), "GLIBCXX": (3, 4, 29), "CXXABI": (1, 3, 13), "GCC": (7, 0, 0), "OPENSSL": (3, 0, 0)}
 START_SERVER = "import paddock.testing; paddock.testing.Server().close()"
@@ -47,7 +47,8 @@ class InstallCase(cases.ServerCase):
 
     def check_package(self, **variables):
         """Returns its directory."""
-        (self.home / "test_takeover.py").write_text(next(iter(code_blocks(TOP / "docs/python-testing.md"))).text)
+        [example] = blocks(TOP / "docs/dev-server.md", "Test a Python program with pytest")
+        (self.home / "test_takeover.py").write_text(example)
         for plugin in ([], ["-p", "paddock.pytest_plugin"]):
             self.assertIn("1 passed", self.python("-m", "pytest", *plugin, "test_takeover.py", **variables))
         [package] = self.bin.parent.glob("lib/*/site-packages/paddock")

@@ -36,6 +36,10 @@ class Server:
     `program` is the path of paddockd. The default is $PADDOCKD, then the one that came with this package, then PATH.
     `settings` are added to zoo.cfg, such as {"enforceQuota": True}. Session timeouts may range from 0.2 to 600 seconds.
     Raises Unavailable, with the server's log, if it does not start.
+
+    The server keeps its data under $TMPDIR, and does not sync it. It has its own process group, so it survives Ctrl-C in a
+    debugger. A forked child can use the addresses that its parent has requested, but cannot cause faults. If that child outlives
+    a killed parent, the data stays until the child exits.
     """
 
     def __init__(self, program: str | os.PathLike[str] | None = None, settings: Mapping[str, object] | None = None) -> None:
