@@ -10,7 +10,7 @@
 //   failure     the session was lost, or the server refuses something: for good, the party is left
 //
 //   SetPartitioner partitioner(zk, "/queues", {"a", "b", "c"});
-//   for (auto state = partitioner.state();; state = ...) ...      // docs/recipes.md
+//   for (auto state = partitioner.state();; state = ...) ...      // docs/client.md#recipes
 //
 // Invariants
 // 1. What is ours is locked: two members that see different parties wait for each other's locks and do not

@@ -1,4 +1,5 @@
-// The settings and the status of leader priorities (docs/leader-priority.md), as values for any thread.
+// The settings and the status of leader priorities (docs/members.md#leader-priorities), as values for any
+// thread.
 #pragma once
 
 #include <cstdint>

@@ -51,7 +51,7 @@ inline constexpr std::string_view kLocalBackupsRemedy =
 inline constexpr std::string_view kPeerPortsRisk =
     "lets anybody who reaches its quorum port copy the protected etcd keys";
 inline constexpr std::string_view kPeerPortsRemedy =
-    "Use TLS between the servers, or keep that port on a private network. See docs/security.md.";
+    "Use TLS between the servers, or keep that port on a private network. See docs/security.md#ports.";
 
 // Probes must fail for this long before they count.
 inline constexpr int64_t kLastingFailureMs = 10'000;

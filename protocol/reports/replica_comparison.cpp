@@ -108,7 +108,7 @@ class ReplicaComparison {
         fmt::format("data differs from {}", fmt::join(names, " and ")),
         fmt::format("Server {} has other data than {}.", report(replica).server, fmt::join(names, " and ")),
         fmt::format("Compare them with `paddock -s {} diff / zk://{}/`, and repair the wrong one before you "
-                    "replace a server. See docs/migrating.md.",
+                    "replace a server. See docs/migrating.md#compare-the-replicas.",
                     report(replica).server, names.front())};
   }
 

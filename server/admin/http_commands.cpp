@@ -331,7 +331,7 @@ http::AnswerMaker HttpCommands::refuse_caller(std::string_view name, const http:
         name,
         "Not authorized: this command covers all etcd keys. They are protected while etcd's authentication "
         "is enabled, an etcd port may require client certificates, or paddock.etcd.localBackups is false. "
-        "Log in as ZooKeeper's super user (superDigest), or see docs/security.md",
+        "Log in as ZooKeeper's super user (superDigest), or see docs/security.md#protected-etcd-keys",
         403);
   }
   return failed(

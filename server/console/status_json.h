@@ -1,4 +1,4 @@
-// The console's Health view as JSON, and its chart of the last hour. docs/console.md describes both. Pure.
+// The console's Health view as JSON, and its chart of the last hour. Pure.
 #pragma once
 
 #include <cstdint>

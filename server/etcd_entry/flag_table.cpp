@@ -1,4 +1,3 @@
-// Every flag has a place in docs/etcd-entry-point.md, unless it is ignored.
 #include <fmt/format.h>
 
 #include <algorithm>

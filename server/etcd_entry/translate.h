@@ -1,4 +1,4 @@
-// Translates etcd's flags into the settings of a zoo.cfg. Pure. docs/etcd-entry-point.md describes the
+// Translates etcd's flags into the settings of a zoo.cfg. Pure. docs/etcd.md describes the
 // result.
 //
 // Invariant: a flag that affects security or membership is either honored or a fault.

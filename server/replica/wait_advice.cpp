@@ -113,7 +113,7 @@ std::string how_to_use_survivor(const WaitState& state, ServerId survivor) {
   if (!server.can_lead) {
     return fmt::format(
         "give a vote to {}, or stop it to give up that data. To move that data to a voter instead, see "
-        "docs/recovery.md#if-the-survivor-has-no-vote",
+        "docs/restore.md#if-the-survivor-has-no-vote",
         newest);
   }
   if (server.log.promises == Promises::unreported)
@@ -316,7 +316,7 @@ Sentences sentences_of(const WaitState& state) {
           "Start this server at that address, and check DNS and firewalls. If another machine has replaced "
           "it, stop it and erase its data",
           "If it has moved for good, register its new address with `etcdctl member update` or `paddock "
-          "reconfig`: see docs/etcd-members.md"};
+          "reconfig`: see docs/etcd.md#change-the-members"};
     case WaitKind::lacks_commits:
       text = {
           fmt::format("{} the committed transaction {}, so this server keeps its data and refuses such a "

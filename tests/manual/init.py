@@ -326,7 +326,7 @@ class Init(cases.ServerCase):
             self.assertIn("is the directory, and not a server", self.errors)
         for words in ("init prod zk1 zk2 zk3 --ca company.pem", "init prod --key company.key", "--cert company.pem init prod"):
             self.paddock(*words.split())
-            self.assertRegex(self.errors, r"^init ignores --(ca|key|cert), .*docs/security.md#a-first-ensemble-with-tls")
+            self.assertRegex(self.errors, r"^init ignores --(ca|key|cert), .*docs/tls.md#create-an-ensemble-with-your-own-ca")
         for words in ("init prod2 zk1 zk2 zk3 --client web", "init --client web prod", "init prod --client web --observer zk9"):
             self.paddock(*words.split())
             self.assertEqual(self.errors, "")

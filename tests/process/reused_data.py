@@ -318,7 +318,7 @@ class Shrunk(StagingCase):
             return refused.stderr
         # Observers do not vote for each other, so server 3 relies on the last report of server 2 until that expires.
         ensemble.wait_for("the report of server 2 to expire", lambda: "server 2 has a leader" not in refusal())
-        self.assertIn("recovery.md#if-the-survivor-has-no-vote", refusal())
+        self.assertIn("restore.md#if-the-survivor-has-no-vote", refusal())
         ensemble.stop()
         self.copy(self.data_of(ensemble[3]) / "paddock", self.data_of(ensemble[1]) / "paddock")
         self.force(ensemble[1])

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Corruption of the files of running servers, the scrub, and what operators see of both (docs/corruption.md).
+"""Corruption of the files of running servers, the scrub, and what operators see of both (docs/troubleshooting.md#data-corruption).
 
   scrub.py SERVER --shell PADDOCK [--seed N] [test names]
 """

@@ -34,7 +34,7 @@ class Update {
         expires_within(credentials->servers_ca, kCertificateDays, now_)) {
       plan_.warnings.emplace_back(
           "The CAs expire within a year, and all certificates with them; see "
-          "docs/secure-ensemble.md#replace-the-cas");
+          "docs/tls.md#replace-the-cas");
     }
     std::vector<File> generated = generated_files(plan_.inventory, *credentials);
     if (const Status found = find_inheritances(generated, *credentials); !found) return found.fault();

@@ -117,8 +117,7 @@ Result<KeyPair> issue_certificate(const KeyPair& authority, const Subject& subje
   if (X509_check_private_key(issuer->certificate.get(), issuer->key.get()) != 1)
     return make_fault("the key is not that of the CA's certificate; restore the CA from your copy");
   if (expires_within(authority.certificate, 0, now))
-    return make_fault(
-        "the CA has expired; check this machine's clock, or see docs/secure-ensemble.md#replace-the-cas");
+    return make_fault("the CA has expired; check this machine's clock, or see docs/tls.md#replace-the-cas");
   // Python 3.13 rejects certificates without the key identifiers.
   Contents contents{{},
                     {{NID_basic_constraints, "critical,CA:FALSE"},

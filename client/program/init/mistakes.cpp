@@ -63,7 +63,7 @@ std::vector<std::string> likely_mistakes(const Request& request, const Inventory
   if (!request.removals.empty() && !keeps_a_voter) {
     warnings.emplace_back(
         "No old voter remains. The printed commands need the old servers. If those are lost, skip the "
-        "commands, and see docs/secure-ensemble.md#rebuild-under-new-names");
+        "commands, and see docs/restore.md#rebuild-under-new-names");
   }
   // A list with both present and new hosts may be meant to correct a misspelled name.
   const auto is_new = [&](const std::string& host) { return has_host(added, host); };

@@ -132,7 +132,7 @@ class Planner {
     if (inventory().voter_count() == 0) {
       return make_fault(
           "no voter would remain; name the new servers too. If the old ones are lost, see "
-          "docs/secure-ensemble.md#rebuild-under-new-names");
+          "docs/restore.md#rebuild-under-new-names");
     }
     plan_.warnings = likely_mistakes(request_, inventory(), added_, script_);
     add_access_steps();

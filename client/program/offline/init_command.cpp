@@ -83,7 +83,7 @@ shell::ExitCode run_init(shell::Shell& shell, const shell::Arguments& arguments)
     if (!arguments.has(option)) continue;
     plan->warnings.push_back(
         fmt::format("init ignores {}, and uses its own CAs. For your organization's CA, see "
-                    "docs/security.md#a-first-ensemble-with-tls",
+                    "docs/tls.md#create-an-ensemble-with-your-own-ca",
                     option));
   }
   const std::time_t now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());

@@ -1,4 +1,4 @@
-// Console: the back end of the web console at `/` of the admin port (docs/console.md).
+// Console: the back end of the web console at `/` of the admin port (docs/monitoring.md#web-console).
 //
 // A thread of its own takes a status snapshot once a second and sends it to all open pages. The other servers
 // are asked only while a page is open: through the leader, and by `srvr` if they do not reply that way.

@@ -1,4 +1,4 @@
-// EtcdOverview: the data of the web console's etcd view, at /console/etcd (docs/console.md).
+// EtcdOverview: the data of the web console's etcd view, at /console/etcd (docs/monitoring.md).
 //
 // Owner: AdminService. Threads: the loop thread. The responses are formatted on the HTTP server's thread.
 //

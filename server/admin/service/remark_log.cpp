@@ -125,7 +125,7 @@ void RemarkLog::take(const zookeeper::LossyDigest& digest, Instant now) {
       {{"user", std::string_view(digest.user).substr(0, kMaxNameBytes)},
        {"advice",
         "ZooKeeper in the C locale hashed this non-ASCII password differently, so the login gets NoAuth; "
-        "replace the hash in the ACLs or in superDigest, as docs/migrating.md describes"},
+        "replace the hash in the ACLs or in superDigest; see docs/migrating.md#passwords-that-are-not-ascii"},
        {"address", logging::word(digest.address)},
        {"times", times}});
 }

@@ -35,7 +35,7 @@ void EmptyMemberWatch::refused(const zab::AddressRejected& refusal) {
   options_.on_refusal(make_fault(
       "this member holds no data, and server {}, which has data, refuses this server, because it does not "
       "find it at {}. Start it again when its peer URL leads the other members to it; a DNS cache can delay "
-      "that. If it has moved for good, run `etcdctl member update`: see docs/etcd-members.md. {}",
+      "that. If it has moved for good, run `etcdctl member update`: see docs/etcd.md#change-the-members. {}",
       refusal.peer.value, refusal.expected_address, replica::kNoBootstrapRemark));
 }
 

@@ -25,7 +25,8 @@ it from that.
 To go on with Paddock, start Paddock. This file does no harm.
 To go back to Apache ZooKeeper with all data, stop Paddock and run
     paddockd --export ZOO_CFG DATADIR
-with this server's zoo.cfg and dataDir. It puts the data here in the place of this file. docs/leaving.md tells more.
+with this server's zoo.cfg and dataDir. It puts the data here in the place of this file.
+See docs/migrating.md#return-to-apache-zookeeper.
 To begin with an empty tree, or with what an ensemble sends, remove the directory "version-2".
 
 )";

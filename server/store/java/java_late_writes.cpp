@@ -17,7 +17,7 @@ Fault late_write_fault(const std::string& path) {
       "does not have those writes. Stop that server. To keep its writes, move the files of "
       "version-2.imported "
       "back into version-2 and start again. To discard them, move the directory of this file out of dataDir "
-      "and dataLogDir. See docs/migrating.md",
+      "and dataLogDir. See docs/migrating.md#if-zookeeper-kept-writing-after-the-import",
       path);
 }
 

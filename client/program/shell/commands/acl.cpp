@@ -42,7 +42,8 @@ ExitCode check_digests(Shell& shell, const Arguments& arguments, const std::vect
   if (is_reversible) return ExitCode::ok;
   if (shell.options().interactive)
     return shell.wrong_usage("The ACL was not set, because only the super user could have corrected it.");
-  shell.complain("Once this ACL is set, only the super user can correct it (docs/security.md).");
+  shell.complain(
+      "Once this ACL is set, only the super user can correct it (docs/security.md#define-a-super-user).");
   return ExitCode::ok;
 }
 
