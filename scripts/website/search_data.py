@@ -11,9 +11,9 @@ from typing import Any
 from docutils import nodes  # type: ignore[import-untyped]
 
 # The first pattern that matches a page scales its scores, so that a task's own page precedes those that only mention it.
-WEIGHTS = ((r"protocol/", 0.4), (r"internals/(?!contributing)|release-notes", 0.5), (r"upgrading-|internals/", 0.7),
+WEIGHTS = ((r"protocol/", 0.4), (r"internals/(?!contributing)|release-notes", 0.5), (r"internals/", 0.7),
            (r"(cpp|python)-reference", 0.8), (r"", 1.0))
-TABLES_OF_NAMES = ("configuration", "metrics", "log-events", "four-letter-words", "admin-port")
+TABLES_OF_NAMES = ("configuration", "metrics", "log-events", "admin-port")
 
 
 def is_entry(node: Any) -> bool:

@@ -22,6 +22,7 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[2] / name) for name in ("te
 from harness.browser import open_browser, why_skipped
 from manual.catalog import tested_tasks
 from manual.pages import TOP, code_blocks
+from manual.transcripts import scripts
 from runner.citations import headings
 
 DOCS = TOP / "docs"
@@ -30,12 +31,16 @@ GENERATED = ("python-reference.md", "cpp-reference.md")
 TOOLS_ARE_MISSING = 69
 # The search also knows the index's names of the tasks, so these queries use other words.
 OTHER_WORDS = {
-    "How do I replace a failed machine?": "members", "adding a server": "members", "expired certificate": "certificates",
-    "backups": "backup", "restoring from backup": "restore", "lost quorum": "recovery", "cron": "shell-locks", "kerberos": "access-control",
+    "How do I replace a failed machine?": "members", "adding a server": "members", "expired certificate": "tls",
+    "backups": "backup", "restoring from backup": "restore", "lost quorum": "restore", "cron": "shell", "kerberos": "security",
     "no leader": "troubleshooting", "disk full": "troubleshooting", "helm": "kubernetes", "rollback": "upgrading",
-    "maxClientCnxns": "configuration", "autopurge.snapRet": "configuration", "wait-ready": "shell-reference", "isro": "four-letter-words",
+    "maxClientCnxns": "configuration", "autopurge.snapRet": "configuration", "wait-ready": "shell-reference", "isro": "admin-port",
     "event=slow_sync": "log-events", "combined_with": "cpp-reference", "LockTimeout": "python-reference",
-    "upgrade to 0.6": "upgrading-0.6",
+    "upgrade to 0.6": "upgrading",
+}
+QUESTIONS = {
+    "cluster is down no quorum": "troubleshooting", "change the data directory": "operating", "how much RAM do I need": "sizing",
+    "uninstall": "installing",
 }
 IDENTIFIERS = {
     "slow_sync": "log-events", "paddock.followerCommit": "configuration", "followerCommit": "configuration", "with_lock": "cpp-reference",
@@ -122,7 +127,7 @@ class Files(unittest.TestCase):
             code = [text.split() for text in found["code"]]
             self.assertEqual([block for block in code_blocks(page) if block.language != "mermaid" and block.text.split() not in code], [], page)
             self.assertEqual(len(found["listed_code"]), len(re.findall(r"(?m)^ +```\w", page.read_text())), page)
-        self.assertTrue(parsed(site / "recovery.html")["listed_code"])
+        self.assertTrue(parsed(site / "restore.html")["listed_code"])
 
     def test_a_directory_with_other_files_is_not_replaced(self):
         other = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -210,6 +215,9 @@ class InTheBrowser(unittest.TestCase):
     def test_the_search_finds_tasks_in_other_words_and_names_from_the_references(self):
         self.assertEqual(self.not_among_the_first(3, OTHER_WORDS), {})
 
+    def test_the_search_answers_a_beginners_questions_first(self):
+        self.assertEqual(self.not_among_the_first(1, QUESTIONS), {})
+
     def test_the_search_finds_the_definition_of_an_identifier_first(self):
         self.assertEqual(self.not_among_the_first(1, IDENTIFIERS), {})
 
@@ -235,9 +243,26 @@ class InTheBrowser(unittest.TestCase):
 
     def test_no_page_is_wider_than_a_phone(self):
         self.emulate(360, "light")
-        for page in ("index", "recovery", "configuration", "metrics", "shell-reference", "cpp-reference", "python-reference"):
+        for page in ("index", "restore", "configuration", "metrics", "shell-reference", "cpp-reference", "python-reference"):
             self.open(f"{page}.html")
             self.assertLessEqual(run("return document.documentElement.scrollWidth"), 360, page)
+
+    def test_no_table_is_cut_off(self):
+        for width in (360, 1280):
+            self.emulate(width, "light")
+            for page in ("configuration", "metrics", "log-events", "performance", "monitoring", "limits"):
+                self.open(f"{page}.html")
+                hidden = run("return [...document.querySelectorAll('.table-wrapper')].map((one) => one.scrollWidth - one.clientWidth)")
+                self.assertLessEqual(max(hidden), 1, (page, width))
+
+    def test_the_copy_button_copies_a_script_whole_and_only_the_commands_of_a_transcript(self):
+        for page, heading in (("upgrading", "Rolling upgrade"), ("upgrading", "Ensembles from paddock init"), ("members", "Add servers by hand")):
+            self.open(f"{page}.html")
+            run("window.copied = []; navigator.clipboard.writeText = async (text) => { copied.push(text); }")
+            anchor = heading.lower().replace(" ", "-")
+            for button in browser.find_elements("css selector", f"#{anchor} > div .copy-button"):
+                run("arguments[0].click()", button)
+            self.assertEqual(run("return copied"), scripts(DOCS / f"{page}.md", heading))
 
     def test_the_theme_follows_the_system_until_the_reader_switches_it(self):
         def is_dark():

@@ -75,7 +75,7 @@ function search(query) {
   for (const section of found) {
     section.score *= section.weight * (section.matches / terms.length) ** 2;
     if (`${section.heading}\n${section.label}\n${section.text}`.toLowerCase().includes(phrase)) section.score *= 1.5;
-    // A section that has moved leaves its heading behind, but the index names only the new one.
+    // The index names the section that does a task; other sections may have a similar heading.
     if (terms.every((term) => section.names[1].includes(term))) section.score *= 1.5;
     if (section.defines.some(defines)) section.score *= isIdentifier ? 20 : 3;
   }
