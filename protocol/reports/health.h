@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/reports/conditions.h"
 #include "protocol/reports/server_report.h"
 
 namespace paddock::reports {
@@ -18,74 +19,6 @@ enum class Severity : uint8_t {
   warning,  // clients are served; an operator should act
   critical  // clients are not served, or soon will not be
 };
-
-// The names are an interface: see name_of(). A new condition reaches the general rules of
-// conf/monitoring/alerts.yml by itself.
-enum class Condition : uint8_t {
-  stalled,
-  disk_hung,
-  restoring,
-  state_corrupt,
-  no_quorum,
-  no_leader,
-  leader_unresponsive,
-  voters_missing,
-  peer_ports_on_loopback,
-  peer_unreachable,
-  unreachable,
-  not_serving,
-  read_only,
-  memory_limit,
-  disk_full,
-  unsupported_restriction,
-  session_limit,
-  drained,
-  two_leaders,
-  duplicate_id,
-  standalone,
-  not_voting,
-  membership_differs,
-  members_ignored,
-  address_change_pending,
-  unexamined,
-  low_disk,
-  low_memory,
-  certificate_expiry,
-  revocations_unusable,
-  revocations_differ,
-  ca_round_differs,
-  super_password_differs,
-  administrators_differ,
-  cas_differ,
-  client_certificate_expiry,
-  isolation_differs,
-  readers_differ,
-  isolation_weakened,
-  services_hidden,
-  storage_corrupt,
-  storage_repaired,
-  port_down,
-  etcd_keys_exposed,
-  replicas_differ,
-  state_repaired,
-  older_epoch,
-  lagging,
-  node_count_differs,
-  max_buffer_differs,
-  version_differs,
-  request_backlog,
-  high_latency,
-  slow_response,
-  dedicated_leader,
-  short_history,
-  sequence_counter,
-  etcd_space,
-  etcd_unavailable,
-  etcd_member_joining,
-  keeper_extensions,
-  leader_not_preferred,
-};
-inline constexpr size_t kConditionCount = static_cast<size_t>(Condition::leader_not_preferred) + 1;
 
 struct Finding {
   Condition what;
@@ -97,12 +30,10 @@ struct Finding {
   // It concerns the etcd keyspace, which is replicated, so every server reports it. The text names none.
   bool is_replicated = false;
 
-  // The server accepts no client sessions. Only such a finding fails a readiness probe.
-  bool rejects_clients() const;
+  bool rejects_clients() const { return has_trait(what, kRejectsClients); }
 };
 
 std::string_view name_of(Severity severity);
-std::string_view name_of(Condition condition);
 
 // The free bytes below which a disk of this size is reported, whatever its server's reserve.
 int64_t least_disk_warning(int64_t disk_bytes);
@@ -127,5 +58,7 @@ Severity worst_of(const std::vector<Finding>& findings);
 std::string summary_of(const std::vector<ServerReport>& reports, const std::vector<Finding>& findings);
 // "65 min", "7 days"
 std::string duration_text(int64_t ms);
+// "the certificate of CN=web expires in 2 days"
+std::string expiry_text(const ServerReport::ClientCertificate& certificate);
 
 }  // namespace paddock::reports

@@ -1,8 +1,9 @@
-#include "protocol/reports/isolation_findings.h"
-
+// The findings about isolation and readers, which protect data only if every server enforces them.
 #include <algorithm>
 #include <string>
 #include <tuple>
+
+#include "protocol/reports/rules.h"
 
 namespace paddock::reports {
 namespace {

@@ -1,5 +1,4 @@
-#include "protocol/reports/link_findings.h"
-
+// The findings about a server's ports, the links between the servers, and the addresses that they use.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -10,6 +9,7 @@
 
 #include "protocol/base/text.h"
 #include "protocol/reports/links.h"
+#include "protocol/reports/rules.h"
 
 namespace paddock::reports {
 namespace {
@@ -37,10 +37,6 @@ std::string remedy_for_link(const Link& link, const ServerReport& from) {
   }
   return "Both servers run. Check the firewall, DNS, and their certificates and logins before you stop any "
          "voter.";
-}
-
-bool has_leader_or_leads(const ServerReport& report) {
-  return report.is_serving() && report.mode != "read-only" && report.mode != "standalone";
 }
 
 // "server 2", "servers 2, 3 and 4"
@@ -104,7 +100,41 @@ void correct_start_advice(const std::vector<ServerReport>& reports, std::string&
                              servers_text(running), running.size() == 1 ? "is" : "are"));
 }
 
+void check_duplicate_ids(const PortsReport& ports, const ServerFindings& out) {
+  for (const auto& [server, configured, refused] : ports.duplicate_ids) {
+    out.add(Condition::duplicate_id, Severity::warning, fmt::format("two machines claim id {}", server),
+            fmt::format("hears two machines that claim to be server {}. It admits the one at {}, and refuses "
+                        "the one that calls from {}",
+                        server, configured, refused),
+            fmt::format("Stop the server at {} and erase its data, because it can split the ensemble during "
+                        "an outage. If it is the right one, stop the other and correct server.{} or its DNS "
+                        "record.",
+                        refused, server));
+  }
+}
+
 }  // namespace
+
+void check_ports(const ServerReport& report, const ServerFindings& out) {
+  const PortsReport& ports = report.ports;
+  for (const PortReport& port : ports.list) {
+    if (port.is_up) continue;
+    // The admin port is on by default, and servers on one machine all ask for the same number.
+    out.add(Condition::port_down, port.name == "admin" ? Severity::info : Severity::warning,
+            port.name + " port is down",
+            fmt::format("cannot listen on its {} port, {}", port.name, port.address),
+            fmt::format("Its log gives the reason. Free the port, or correct {}.", port.setting));
+  }
+  check_duplicate_ids(ports, out);
+  if (ports.etcd_key_routes.local_backups) {
+    out.add(Condition::etcd_keys_exposed, Severity::info, "etcd keys open to local backups",
+            kLocalBackupsRisk, std::string(kLocalBackupsRemedy));
+  }
+  if (ports.etcd_key_routes.peer_ports) {
+    out.add(Condition::etcd_keys_exposed, Severity::info, "etcd keys open to the quorum port", kPeerPortsRisk,
+            std::string(kPeerPortsRemedy));
+  }
+}
 
 std::vector<ServerReport> cross_checked(const std::vector<ServerReport>& reports) {
   std::vector<ServerReport> checked = reports;
@@ -138,8 +168,8 @@ void check_loopback(const ServerReport& report, const std::vector<ServerReport>&
           loopback->remedy);
 }
 
-void check_pending_addresses(const PortsReport& ports, const ServerFindings& out) {
-  for (const PendingAddress& change : ports.pending_addresses) {
+void check_pending_addresses(const ServerReport& report, const ServerFindings& out) {
+  for (const PendingAddress& change : report.ports.pending_addresses) {
     const std::string cause = change.has_old_failed ? "nothing accepts connections there yet"
                                                     : "that server still answers at " + change.from;
     const std::string step =
@@ -157,10 +187,12 @@ void check_pending_addresses(const PortsReport& ports, const ServerFindings& out
   }
 }
 
+// Ignored lines are usual where a tool writes zoo.cfg. So they are a finding only if the server does not
+// serve, or cannot reach a member whose line it ignores.
 void check_ignored_members(const ServerReport& report, const std::vector<ServerReport>& reports,
                            const ServerFindings& out) {
   const IgnoredMembers& ignored = report.ports.ignored;
-  if (!ignored.in_data.empty() && !has_leader_or_leads(report)) {
+  if (!ignored.in_data.empty() && !serves_ensemble(report)) {
     out.add(
         Condition::members_ignored, Severity::warning, "not among the stored members",
         "is not among the members in its data, and ignores them because its server.N lines share no address "
@@ -168,17 +200,17 @@ void check_ignored_members(const ServerReport& report, const std::vector<ServerR
             member_lines_text(ignored.in_data),
         "If it was removed from its ensemble, do not force recovery: stop it, or add the lines of the "
         "members to its zoo.cfg and restart it. If it is a copy, see "
-        "docs/backup.md#copy-an-ensemble-for-staging.");
+        "docs/restore.md#copy-an-ensemble-for-staging.");
   }
   const auto uses_failed_address = [&report](const ProbeReport& probe) {
     return probe.result == ProbeReport::Result::failed && ignores_line_of(report, probe.server);
   };
   if (ignored.in_files.empty()) return;
-  if (has_leader_or_leads(report) && std::ranges::none_of(report.ports.probes, uses_failed_address)) return;
+  if (serves_ensemble(report) && std::ranges::none_of(report.ports.probes, uses_failed_address)) return;
   out.add(Condition::members_ignored, Severity::warning, "ignores server.N lines",
           "ignores these lines, because the members in its data take precedence: " +
               member_lines_text(ignored.in_files),
-          std::ranges::any_of(reports, has_leader_or_leads)
+          std::ranges::any_of(reports, serves_ensemble)
               ? "If those servers have moved, register each new line with `paddock reconfig -add`."
               : remedy_without_leader(reports));
 }

@@ -7,6 +7,8 @@
 #include <optional>
 #include <tuple>
 
+#include "protocol/reports/replica_comparison.h"
+
 namespace paddock::reports {
 namespace {
 
@@ -129,7 +131,25 @@ void compare_trusted_cas(const SharedSettings& own, const std::vector<ServerRepo
           "If that is not intended, give all servers the same trust stores, and reload them.");
 }
 
+// A server that does not serve reports no version. Paddock's response then has the lines of `srvr more`.
+bool runs_apache(const ServerReport& report) {
+  if (!report.version.empty()) return !runs_paddock(report);
+  return report.instance.empty() && report.error.find("not currently serving") != std::string::npos;
+}
+
 }  // namespace
+
+// Apache ZooKeeper does not report its own limit, so only the form of the setting tells.
+void check_max_buffer(const ServerReport& report, const Reports& reports, const ServerFindings& out) {
+  if (!report.raised_max_buffer || std::ranges::none_of(reports, runs_apache)) return;
+  const int64_t bytes = *report.raised_max_buffer;
+  out.add(
+      Condition::max_buffer_differs, Severity::warning, "jute.maxbuffer above Apache's",
+      fmt::format("has jute.maxbuffer={} from a setting that Apache ZooKeeper ignores, so one large write "
+                  "can stop the Apache members",
+                  bytes),
+      fmt::format("Start all servers of both kinds with -Djute.maxbuffer={}, or remove the setting.", bytes));
+}
 
 void compare_shared_settings(const ServerReport& report, const std::vector<ServerReport>& all,
                              const ServerFindings& out) {

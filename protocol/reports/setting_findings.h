@@ -7,13 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "protocol/reports/server_findings.h"
+#include "protocol/reports/rules.h"
 
 namespace paddock::reports {
-
-// `report` is one of `all`.
-void compare_shared_settings(const ServerReport& report, const std::vector<ServerReport>& all,
-                             const ServerFindings& out);
 
 struct UncheckedSettings {
   std::vector<std::string> parts;  // "ca_round", "super_password", "administrators", "max_buffer"

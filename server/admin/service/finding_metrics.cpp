@@ -66,11 +66,7 @@ void FindingMetrics::judge(const reports::ServerReport& own, const admin::PeerRe
   const std::vector<reports::Finding> direct = reports::check_server(single);
   surveyed_ = reports::check_ensemble(all, own.membership);
   std::erase_if(surveyed_, [&direct](const reports::Finding& finding) {
-    // The server that differs may run a release that exports no findings, so all servers report these.
-    if (finding.what == reports::Condition::version_differs ||
-        finding.what == reports::Condition::isolation_differs ||
-        finding.what == reports::Condition::readers_differ)
-      return false;
+    if (has_trait(finding.what, reports::kExportedByAll)) return false;
     // The others report later than this server, so under load it would seem to lag. The leader's
     // paddock_peer_behind has the true figure.
     return finding.where != size_t{0} || finding.what == reports::Condition::lagging ||

@@ -9,7 +9,7 @@
 
 #include "protocol/base/host_port.h"
 #include "protocol/reports/health.h"
-#include "protocol/reports/isolation_findings.h"
+#include "protocol/reports/rules.h"
 #include "server/config/settings/isolation_settings.h"
 #include "server/config/settings/port_list.h"
 #include "server/main/ensemble/loopback_check.h"

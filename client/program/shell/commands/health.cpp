@@ -15,7 +15,6 @@
 #include "client/program/shell/ensemble/survey.h"
 #include "client/program/shell/output/json_forms.h"
 #include "client/program/shell/shell.h"
-#include "protocol/reports/access_findings.h"
 #include "protocol/reports/links.h"
 #include "protocol/reports/setting_findings.h"
 #include "protocol/reports/voters.h"

@@ -1,0 +1,97 @@
+// The findings about memory and disks.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "protocol/reports/rules.h"
+
+namespace paddock::reports {
+namespace {
+
+constexpr double kDiskCritical = 0.03;
+constexpr int64_t kAmpleDiskBytes = int64_t{16} << 30;  // enough, however large the disk is
+constexpr double kMemoryWarning = 0.7;                  // writes are refused from 85 %
+constexpr double kEtcdMemoryWarning = 0.65;             // etcd's from 75 %
+
+bool has_little_memory(const ServerReport::EtcdMemory& memory) {
+  return memory.limit_bytes > 0 && static_cast<double>(memory.resident_bytes) >=
+                                       kEtcdMemoryWarning * static_cast<double>(memory.limit_bytes);
+}
+
+}  // namespace
+
+void check_memory(const ServerReport& report, const ServerFindings& out) {
+  const std::string remedy =
+      "Delete nodes, delete and compact etcd keys, or raise the limit: the lower of paddock.maxMemoryMiB and "
+      "the container's.";
+  if (report.is_memory_full) {
+    return out.add(Condition::memory_limit, Severity::critical, "memory limit reached",
+                   "has reached its memory limit, and refuses writes that add data", remedy);
+  }
+  // With an etcd keyspace, check_etcd_memory() has warned earlier.
+  if (!report.memory || (report.etcd && has_little_memory(report.etcd->memory))) return;
+  const auto [used, limit] = *report.memory;
+  if (limit <= 0 || static_cast<double>(used) < kMemoryWarning * static_cast<double>(limit)) return;
+  out.add(Condition::low_memory, Severity::warning, "little memory left",
+          fmt::format("uses {} MiB of its memory limit of {} MiB, and refuses writes that add data from 85 %",
+                      used >> 20, limit >> 20),
+          remedy);
+}
+
+bool check_etcd_memory(const ServerReport::EtcdMemory& memory, const ServerFindings& out) {
+  const std::string remedy =
+      "Delete etcd keys and compact the keyspace, or raise paddock.maxMemoryMiB and the memory of the "
+      "container or machine.";
+  const std::string use = fmt::format("{} MiB of its memory limit of {} MiB", memory.resident_bytes >> 20,
+                                      memory.limit_bytes >> 20);
+  if (memory.is_near_limit) {
+    out.add(Condition::etcd_space, Severity::critical, "near its memory limit",
+            fmt::format("uses {}, so etcd writes are refused", use), remedy);
+    return true;
+  }
+  if (!memory.alarmed_by.empty()) {
+    const std::string servers = fmt::format("server{} {}", memory.alarmed_by.size() > 1 ? "s" : "",
+                                            fmt::join(memory.alarmed_by, ", "));
+    out.add_replicated(Condition::etcd_space, Severity::critical, "etcd alarm NOSPACE of " + servers,
+                       fmt::format("etcd writes are refused because of the memory limit of {}.", servers),
+                       remedy + " If that server is down, `etcdctl alarm disarm` clears its alarm.");
+    return true;
+  }
+  if (has_little_memory(memory)) {
+    out.add(Condition::etcd_space, Severity::warning, "little memory left for etcd keys",
+            fmt::format("uses {}, and will soon refuse etcd writes", use), remedy);
+  }
+  return false;
+}
+
+int64_t least_disk_warning(int64_t disk_bytes) {
+  return std::min(disk_bytes / 10, kAmpleDiskBytes);
+}
+
+void check_disk(const ServerReport& report, const ServerFindings& out) {
+  if (report.hung_disk) {
+    out.add(Condition::disk_hung, Severity::critical, "hung disk",
+            fmt::format("has a hung disk: a write to its {} has been waiting for {}",
+                        report.hung_disk->setting, duration_text(report.hung_disk->wait_ms)),
+            "Check the device and the kernel's log. Stop no other voter until the disk works or this server "
+            "is replaced.");
+  }
+  if (report.full_disk) {
+    out.add_replicated(Condition::disk_full, Severity::critical, "disks are full",
+                       "Writes that add data are refused, because too few voters have free disk space.",
+                       "Delete nodes, delete and compact etcd keys, or enlarge the disks.");
+  }
+  if (!report.disk_free || report.disk_size.value_or(0) <= 0) return;
+  const double share = static_cast<double>(*report.disk_free) / static_cast<double>(*report.disk_size);
+  const int64_t level = report.disk_warning.value_or(least_disk_warning(*report.disk_size));
+  if (!report.is_disk_low && *report.disk_free >= level) return;
+  const bool is_critical = share < kDiskCritical && *report.disk_free < kAmpleDiskBytes;
+  out.add(Condition::low_disk, is_critical ? Severity::critical : Severity::warning,
+          fmt::format("{:.0f} % of the disk free", share * 100),
+          fmt::format("has only {:.0f} % of its disk free", share * 100),
+          "Writes that add data fail at the reserve, and the server exits when the disk is full. Free space "
+          "or enlarge the disk. Do not delete Paddock's files.");
+}
+
+}  // namespace paddock::reports
