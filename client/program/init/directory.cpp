@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 
+#include "protocol/config/durable_files.h"
 #include "protocol/config/text_file.h"
 
 namespace paddock::client::init {
@@ -33,28 +33,11 @@ bool has_files(const fs::path& root) {
   return static_cast<bool>(error);
 }
 
-bool sync_parent(const fs::path& path) {
-  const int parent = ::open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (parent < 0) return false;
-  const bool is_synced = fsync(parent) == 0 || errno == EINVAL;  // some network file systems cannot
-  close(parent);
-  return is_synced;
-}
-
 // Otherwise one run with sudo would lock the owner out.
 bool inherit_owner(int root, const fs::path& path) {
   struct stat about {};
   if (geteuid() != 0 || fstat(root, &about) != 0 || about.st_uid == 0) return true;
   return lchown(path.c_str(), about.st_uid, about.st_gid) == 0;
-}
-
-bool write_all(int descriptor, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
-    if (written <= 0) return false;
-    bytes.remove_prefix(static_cast<size_t>(written));
-  }
-  return true;
 }
 
 }  // namespace
@@ -117,26 +100,23 @@ Status Directory::stage(const File& file) const {
   fs::path directory = root_;
   for (const fs::path& name : fs::path(file.path).parent_path()) {
     directory /= name;
-    const bool exists = mkdir(directory.c_str(), 0700) == 0
-                            ? inherit_owner(descriptor_, directory) && sync_parent(directory)
-                            : errno == EEXIST;
+    const bool exists =
+        mkdir(directory.c_str(), 0700) == 0
+            ? inherit_owner(descriptor_, directory) && durable_files::sync_path(directory.parent_path()).ok()
+            : errno == EEXIST;
     if (!exists) return system_fault("create", directory);
   }
   const std::string staged = full_path(file.path + kStagedSuffix);
   unlink(staged.c_str());
-  const int out =
-      ::open(staged.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file.is_secret ? 0600 : 0644);
-  if (out < 0) return system_fault("create", staged);
-  const bool is_written = inherit_owner(descriptor_, staged) && write_all(out, file.text) && fsync(out) == 0;
-  Status status = is_written ? ok_status() : system_fault("write", staged);
-  close(out);
-  return status;
+  return durable_files::stage(staged, file.text,
+                              {.mode = file.is_secret ? 0600U : 0644U, .flags = O_EXCL, .prepare = [&] {
+                                 return inherit_owner(descriptor_, staged);
+                               }});
 }
 
 Status Directory::commit(const File& file) const {
   const std::string path = full_path(file.path);
-  if (std::rename((path + kStagedSuffix).c_str(), path.c_str()) == 0 && sync_parent(path)) return ok_status();
-  return system_fault("replace", path);
+  return durable_files::commit(path + kStagedSuffix, path) ? ok_status() : system_fault("replace", path);
 }
 
 }  // namespace paddock::client::init

@@ -10,12 +10,12 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <system_error>
 
 #include "client/helpers.h"
 #include "protocol/base/text.h"
+#include "protocol/config/durable_files.h"
 #include "protocol/config/owned_files.h"
 #include "protocol/config/text_file.h"
 
@@ -30,15 +30,6 @@ std::string file_name(const std::string& id, std::string_view extension) {
 
 Fault system_fault(std::string_view action, const std::string& path) {
   return make_fault("cannot {} {}: {}", action, path, std::generic_category().message(errno));
-}
-
-bool write_all(int descriptor, std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t written = ::write(descriptor, text.data(), text.size());
-    if (written < 0 && errno != EINTR) return false;
-    text.remove_prefix(static_cast<size_t>(std::max<ssize_t>(written, 0)));
-  }
-  return true;
 }
 
 }  // namespace
@@ -114,20 +105,18 @@ Status DataDirectory::remove(const std::string& id) const {
     if (::unlinkat(descriptor_, name.c_str(), 0) != 0 && errno != ENOENT)
       return system_fault("remove", fmt::format("{}/{}", path_, name));
   }
-  if (::fsync(descriptor_) != 0) return system_fault("sync", path_);
+  if (!durable_files::sync(descriptor_)) return system_fault("sync", path_);
   return ok_status();
 }
 
 Status DataDirectory::replace(const std::string& name, std::string_view text, bool is_durable) const {
-  constexpr const char* kTemporary = "temporary";
-  const int file = owned_files::open(
-      path_ + "/" + kTemporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
-  const bool is_written = file >= 0 && write_all(file, text) && (!is_durable || ::fsync(file) == 0) &&
-                          ::renameat(descriptor_, kTemporary, descriptor_, name.c_str()) == 0 &&
-                          (!is_durable || ::fsync(descriptor_) == 0);
-  Status status = is_written ? ok_status() : Status(system_fault("write", path_ + "/" + name));
-  if (file >= 0) ::close(file);
-  return status;
+  const std::string temporary = path_ + "/temporary";
+  const std::string path = path_ + "/" + name;
+  const durable_files::Options options{.mode = 0600, .flags = O_TRUNC | O_NOFOLLOW, .is_synced = is_durable};
+  const bool is_written =
+      durable_files::stage(temporary, text, options) &&
+      (is_durable ? durable_files::commit(temporary, path).ok() : owned_files::rename(temporary, path) == 0);
+  return is_written ? ok_status() : system_fault("write", path);
 }
 
 }  // namespace paddock::agent

@@ -16,6 +16,7 @@
 #include "client/program/shell/input/file_bytes.h"
 #include "client/program/shell/output/directory_sync.h"
 #include "protocol/base/text.h"
+#include "protocol/config/durable_files.h"
 #include "protocol/config/owned_files.h"
 
 namespace paddock::client::shell {
@@ -59,26 +60,13 @@ class Descriptor {
   const int number_;
 };
 
-bool write_all(int file, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(file, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return false;
-    bytes.remove_prefix(static_cast<size_t>(written));
-  }
-  return true;
-}
-
 // There is never a part of it under its name.
 Status write_file(const std::string& path, std::string_view bytes, bool is_synced) {
   const std::string unfinished = path + std::string(kUnfinished);
-  {
-    const Descriptor file(unfinished, O_WRONLY | O_CREAT | O_TRUNC);
-    if (file.get() < 0 || !write_all(file.get(), bytes) || (is_synced && ::fsync(file.get()) != 0)) {
-      const Fault fault = file_fault(unfinished);
-      owned_files::remove(unfinished);
-      return fault;
-    }
+  if (!durable_files::stage(unfinished, bytes, {.mode = 0600, .is_synced = is_synced})) {
+    const Fault fault = file_fault(unfinished);
+    owned_files::remove(unfinished);
+    return fault;
   }
   if (owned_files::rename(unfinished, path) != 0) return file_fault(path);
   return ok_status();
@@ -213,7 +201,7 @@ Status BackupFolder::add(const Backup& backup) {
   if (Status done = write_file(folder + "/" + backup.name(), encode_backup(backup), true); !done.ok())
     return done;
   unlisted_.clear();
-  return ::fsync(backups.get()) == 0 ? ok_status() : file_fault(folder);
+  return durable_files::sync(backups.get()) ? ok_status() : file_fault(folder);
 }
 
 void BackupFolder::discard() {

@@ -1,6 +1,5 @@
 #include "client/program/shell/output/directory_sync.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -10,6 +9,8 @@
 #include <optional>
 #include <set>
 #include <system_error>
+
+#include "protocol/config/durable_files.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -23,11 +24,7 @@ Status sync_outcome(const std::filesystem::path& path, int error) {
 
 // Returns errno, or 0.
 int sync_one_path(const std::filesystem::path& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-  if (file < 0) return errno;
-  const int error = ::fsync(file) == 0 || errno == EINVAL ? 0 : errno;  // some file systems cannot
-  ::close(file);
-  return error;
+  return durable_files::sync_path(path) ? 0 : errno;
 }
 
 Status sync_unless_foreign(const std::filesystem::path& path) {

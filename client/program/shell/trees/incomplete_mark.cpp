@@ -11,6 +11,7 @@
 
 #include "client/helpers.h"
 #include "client/program/shell/output/directory_sync.h"
+#include "protocol/config/durable_files.h"
 #include "protocol/config/owned_files.h"
 
 namespace paddock::client::shell {
@@ -56,10 +57,7 @@ Status IncompleteMark::create_in(const std::filesystem::path& directory) {
                       directory_.string());
   }
   file_ = file;
-  if (const int entries = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); entries >= 0) {
-    std::ignore = ::fsync(entries);
-    ::close(entries);
-  }
+  std::ignore = durable_files::sync_path(directory);
   return ok_status();
 }
 
