@@ -3,6 +3,7 @@ paddock_headers(server/store contract.h LINKS protocol/base)
 paddock_headers(server/store env.h LINKS protocol/base)
 paddock_headers(server/store little_endian.h)
 paddock_headers(server/store space_budget.h)
+paddock_headers(server/system overload_queue.h LINKS protocol/base)
 paddock_headers(server/store/directory layout.h LINKS protocol/base)
 paddock_headers(server/etcd_entry member_layout.h LINKS server/store/directory/layout)
 paddock_headers(server/replica/api status.h LINKS protocol/base protocol/membership)
@@ -26,6 +27,7 @@ paddock_room(server/replica LINKS protocol/jute protocol/quorum server/replica/a
 paddock_room(server/zookeeper LINKS protocol/jute protocol/sasl server/replica/api server/store/space_budget)
 paddock_room(server/etcd LINKS protocol/base protocol/config protocol/etcd protocol/etcd_snapshot znode server/replica/api/front_end
   protocol/reports/memory_levels OpenSSL::Crypto crypt)
+target_link_libraries(server_etcd PRIVATE server_system_overload_queue)
 paddock_room(server/store LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   server/etcd_entry/member_layout leveldb::leveldb ZLIB::ZLIB)
 target_link_libraries(server_store PRIVATE protocol_config)
@@ -54,7 +56,7 @@ paddock_room(server/confinement LINKS protocol/base seccomp)
 paddock_room(server/net PCH paddock_pch_asio
   LINKS protocol/base protocol/certs protocol/errands protocol/http protocol/jute protocol/client protocol/quorum protocol/sasl
   paddock_asio paddock_url)
-target_link_libraries(server_net PRIVATE server_peer_identity)
+target_link_libraries(server_net PRIVATE server_peer_identity server_system_overload_queue)
 
 paddock_room(server/http PCH paddock_pch_asio LINKS protocol/base server/net nghttp2 paddock_asio paddock_url)
 # Units of their own, so that a program that serves only HTTP/1.1 does not depend on nghttp2.
@@ -92,5 +94,10 @@ paddock_room(server/admin/service PCH paddock_pch_asio
   LINKS client_four_letter server/admin server/config/settings server/console server/etcd server/http server/logging server/recovery server/replica server/store server/system
   server/zookeeper)
 paddock_large_units(server_admin_service)
+
+paddock_room(server/startup PCH paddock_pch_asio
+  LINKS server/config/settings server/etcd_entry/member_layout server/inspect server/logging server/net server/store server/system)
+paddock_room(server/etcd_entry/start PCH paddock_pch_asio
+  LINKS protocol/etcd_snapshot server/etcd server/etcd_entry server/recovery server/startup)
 
 add_subdirectory(main)

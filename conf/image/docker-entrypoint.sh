@@ -2,7 +2,7 @@
 # The entry point of the image, and every script that starts a server in it. $0 is the name by which it was called: the Dockerfile
 # lists them. It decides between ZooKeeper (as-zookeeper.sh), etcd (as-etcd.sh) and any other command.
 #
-# No script chooses a data directory. They ask paddockd, which has the rule (server/main/commands/image_directories.h).
+# No script chooses a data directory. They ask paddockd, which has the rule (server/startup/image_directories.h).
 set -e
 scripts=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 arguments=("$@")

@@ -7,7 +7,7 @@
 # A sanitizer also instruments each copy.
 get_property(modules GLOBAL PROPERTY PADDOCK_COMPILED_ROOMS)
 if(PADDOCK_QUICK_BUILD OR PADDOCK_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Coverage")
-  set_target_properties(${modules} paddockd PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+  set_target_properties(${modules} server_main PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 endif()
 if(NOT PADDOCK_QUICK_BUILD)
   return()
@@ -55,7 +55,7 @@ endfunction()
 set(lightly_optimized client client_cli client_four_letter client_recipes client_program_agent client_program_agent_port
   client_program_shell client_program_offline client_program_init client_program_tree
   paddock_shared protocol_config protocol_gssapi protocol_http protocol_reports
-  server_config server_config_settings server_confinement server_console server_etcd_entry)
+  server_config server_config_settings server_confinement server_console server_etcd_entry server_etcd_entry_start server_startup)
 # These serve monitoring and logins, or read whole logs.
 set(moderately_optimized protocol_sasl server_admin server_admin_service server_inspect server_logging)
 if(CMAKE_BUILD_TYPE STREQUAL "Draft")
@@ -68,7 +68,7 @@ else()
   list(APPEND lightly_optimized protocol_certs protocol_errands protocol_sasl server_admin server_admin_service server_recovery)
   list(REMOVE_ITEM lightly_optimized client_program_agent)  # it serves Consul's API
   paddock_optimize(O0 ${lightly_optimized})
-  paddock_split_unoptimized(paddockd "/server/main/(commands/|startup/|ensemble/recovery_watch|main|reload|etcd_metrics)")
+  paddock_split_unoptimized(server_main "/server/main/(commands/|ensemble/recovery_watch|program|serve|reload|etcd_metrics)")
   paddock_split_unoptimized(client_program_bench "/(lock_load|report)\\.cpp" client_program_bench)
 endif()
 

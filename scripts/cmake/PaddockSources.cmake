@@ -3,7 +3,7 @@
 # folder inside one is another room. Files are sorted by name, whatever their folder, so a file that changes its folder stays in its unity unit.
 function(paddock_sources result folder)
   set(patterns "${PROJECT_SOURCE_DIR}/${folder}/*.cpp")
-  if(NOT folder IN_LIST PADDOCK_CLIENT_ROOMS AND NOT folder MATCHES "^server/(admin|config)$")
+  if(NOT folder IN_LIST PADDOCK_CLIENT_ROOMS AND NOT folder MATCHES "^server/(admin|config|etcd_entry)$")
     list(APPEND patterns "${PROJECT_SOURCE_DIR}/${folder}/*/*.cpp")
   endif()
   file(GLOB found CONFIGURE_DEPENDS ${patterns})

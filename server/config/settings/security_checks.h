@@ -16,7 +16,7 @@ void check_security_settings(const config::Config& config, const Settings& setti
                              std::vector<std::string>& ignored);
 
 // The settings without which this server admits callers that Apache ZooKeeper rejects. Each entry begins with
-// the key, and gives the consequence and the remedy. server/main/startup/start_checks.h says which starts
+// the key, and gives the consequence and the remedy. server/startup/start_checks.h says which starts
 // they stop.
 std::vector<std::string> unsupported_restrictions(const config::Config& config, const Settings& settings);
 

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "server/main/commands/etcd_command.h"
-#include "server/main/commands/image_directories.h"
+#include "server/etcd_entry/start/etcd_command.h"
+#include "server/startup/image_directories.h"
 
 namespace paddock {
 namespace {

@@ -1,5 +1,5 @@
 // paddockd --image-directories: tells the scripts of the container image which directories a server will use
-// (server/main/commands/image_directories.h). It is no interface for users, and changes no file.
+// (server/startup/image_directories.h). It is no interface for users, and changes no file.
 //
 //   --image-directories zookeeper DATA LOG PREVIOUS_DATA PREVIOUS_LOG     "-": the user has named none
 //   --image-directories etcd [ETCD_FLAG...]

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "server/logging/logger.h"
-#include "server/main/startup/start_checks.h"
 #include "server/recovery/forced_recovery.h"
 #include "server/replica/wait_advice.h"
+#include "server/startup/start_checks.h"
 
 namespace paddock {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/main/commands/etcd_quarantine.h"
+#include "server/etcd_entry/start/etcd_quarantine.h"
 
 #include <fmt/format.h>
 
@@ -6,8 +6,8 @@
 
 #include "protocol/config/owned_files.h"
 #include "server/config/atomic_file.h"
-#include "server/main/commands/etcd_files.h"
-#include "server/main/commands/etcd_stamps.h"
+#include "server/etcd_entry/start/etcd_files.h"
+#include "server/etcd_entry/start/etcd_stamps.h"
 
 namespace paddock {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "protocol/base/result.h"
 #include "server/config/settings/settings.h"
+#include "server/etcd_entry/start/etcd_member_dir.h"
 #include "server/etcd_entry/translate.h"
-#include "server/main/commands/etcd_member_dir.h"
 #include "server/store/contract.h"
 #include "znode/state.h"
 

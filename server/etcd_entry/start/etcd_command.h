@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "protocol/base/ids.h"
-#include "server/main/commands/etcd_member_dir.h"
-#include "server/main/commands/image_directories.h"
+#include "server/etcd_entry/start/etcd_member_dir.h"
+#include "server/startup/image_directories.h"
 
 namespace paddock {
 

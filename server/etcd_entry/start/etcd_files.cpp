@@ -1,4 +1,4 @@
-#include "server/main/commands/etcd_files.h"
+#include "server/etcd_entry/start/etcd_files.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -57,11 +57,6 @@ std::vector<std::string> quarantines_in(const std::string& directory) {
   return paths;
 }
 
-store::Listing list_store(const std::string& directory) {
-  auto entries = store::list_directory(store::posix_env(), store_path(directory));
-  return entries ? std::move(*entries) : store::Listing();
-}
-
 std::optional<uint32_t> epoch_in(const std::string& server_dir) {
   const store::DataDirs dirs{server_dir};
   const auto survey = store::survey_store(store::posix_env(), dirs, dirs.store());
@@ -72,11 +67,6 @@ std::optional<uint32_t> epoch_in(const std::string& server_dir) {
 bool is_present(const std::string& path) {
   std::error_code unknown;
   return std::filesystem::exists(path, unknown);
-}
-
-std::vector<std::string> names_in_directory(const std::string& directory) {
-  auto names = store::posix_env().list(directory);
-  return names ? std::move(*names) : std::vector<std::string>();
 }
 
 std::string first_bytes_of(const std::string& path) {

@@ -1,4 +1,4 @@
-#include "server/main/startup/disk_wait.h"
+#include "server/startup/disk_wait.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "server/main/startup/stored_members.h"
+#include "server/startup/stored_members.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "server/main/startup/disk_budget.h"
+#include "server/startup/disk_budget.h"
 
 #include <sys/stat.h>
 

@@ -1,4 +1,4 @@
-#include "server/main/commands/etcd_stamps.h"
+#include "server/etcd_entry/start/etcd_stamps.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "server/config/atomic_file.h"
-#include "server/main/commands/etcd_files.h"
+#include "server/etcd_entry/start/etcd_files.h"
 #include "server/recovery/context.h"
 
 namespace paddock {

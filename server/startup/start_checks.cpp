@@ -1,4 +1,4 @@
-#include "server/main/startup/start_checks.h"
+#include "server/startup/start_checks.h"
 
 #include <fmt/ranges.h>
 

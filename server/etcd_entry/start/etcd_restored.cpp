@@ -1,4 +1,4 @@
-#include "server/main/commands/etcd_restored.h"
+#include "server/etcd_entry/start/etcd_restored.h"
 
 #include <fmt/ranges.h>
 #include <openssl/evp.h>
@@ -12,9 +12,9 @@
 #include "protocol/jute/endian.h"
 #include "server/etcd/transfer/imported_nodes.h"
 #include "server/etcd_entry/cluster.h"
-#include "server/main/commands/etcd_earlier_layout.h"
-#include "server/main/commands/etcd_files.h"
-#include "server/main/commands/etcd_stamps.h"
+#include "server/etcd_entry/start/etcd_earlier_layout.h"
+#include "server/etcd_entry/start/etcd_files.h"
+#include "server/etcd_entry/start/etcd_stamps.h"
 #include "server/recovery/context.h"
 #include "server/store/directory/lineage_file.h"
 #include "server/store/directory/seeding.h"

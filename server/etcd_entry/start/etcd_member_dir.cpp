@@ -1,4 +1,4 @@
-#include "server/main/commands/etcd_member_dir.h"
+#include "server/etcd_entry/start/etcd_member_dir.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "server/main/commands/etcd_earlier_layout.h"
-#include "server/main/commands/etcd_files.h"
-#include "server/main/commands/etcd_quarantine.h"
-#include "server/main/commands/etcd_stamps.h"
-#include "server/main/startup/start_checks.h"
+#include "server/etcd_entry/start/etcd_earlier_layout.h"
+#include "server/etcd_entry/start/etcd_files.h"
+#include "server/etcd_entry/start/etcd_quarantine.h"
+#include "server/etcd_entry/start/etcd_stamps.h"
+#include "server/startup/start_checks.h"
 #include "server/system/start_patience.h"
 
 namespace paddock {

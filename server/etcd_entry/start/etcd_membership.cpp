@@ -1,4 +1,4 @@
-#include "server/main/commands/etcd_membership.h"
+#include "server/etcd_entry/start/etcd_membership.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -11,14 +11,14 @@
 #include "protocol/membership/membership_lines.h"
 #include "server/config/atomic_file.h"
 #include "server/config/settings/port_list.h"
-#include "server/main/commands/etcd_files.h"
-#include "server/main/commands/member_lookup.h"
-#include "server/main/startup/start_checks.h"
+#include "server/etcd_entry/start/etcd_files.h"
+#include "server/etcd_entry/start/member_lookup.h"
 #include "server/net/listener.h"
 #include "server/net/port_reservation.h"
 #include "server/net/tls/tls_context.h"
 #include "server/recovery/forced_recovery.h"
 #include "server/replica/wait_advice.h"
+#include "server/startup/start_checks.h"
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/server_id_file.h"

@@ -1,4 +1,4 @@
-#include "server/main/commands/etcd_command.h"
+#include "server/etcd_entry/start/etcd_command.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -14,14 +14,14 @@
 #include "server/config/atomic_file.h"
 #include "server/etcd/auth/passwords.h"
 #include "server/etcd_entry/config_file.h"
+#include "server/etcd_entry/start/etcd_files.h"
+#include "server/etcd_entry/start/etcd_membership.h"
+#include "server/etcd_entry/start/etcd_restored.h"
+#include "server/etcd_entry/start/etcd_stamps.h"
 #include "server/etcd_entry/translate.h"
 #include "server/logging/logger.h"
-#include "server/main/commands/etcd_files.h"
-#include "server/main/commands/etcd_membership.h"
-#include "server/main/commands/etcd_restored.h"
-#include "server/main/commands/etcd_stamps.h"
-#include "server/main/startup/recorded_id.h"
 #include "server/recovery/ownership.h"
+#include "server/startup/recorded_id.h"
 #include "server/system/image.h"
 #include "server/system/version.h"
 

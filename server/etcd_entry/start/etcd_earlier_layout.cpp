@@ -1,4 +1,4 @@
-#include "server/main/commands/etcd_earlier_layout.h"
+#include "server/etcd_entry/start/etcd_earlier_layout.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -18,9 +18,9 @@
 #include "protocol/config/text_file.h"
 #include "server/config/atomic_file.h"
 #include "server/config/config.h"
-#include "server/main/commands/etcd_files.h"
-#include "server/main/commands/etcd_quarantine.h"
-#include "server/main/commands/etcd_stamps.h"
+#include "server/etcd_entry/start/etcd_files.h"
+#include "server/etcd_entry/start/etcd_quarantine.h"
+#include "server/etcd_entry/start/etcd_stamps.h"
 #include "server/recovery/ownership.h"
 #include "server/store/directory/directory_lock.h"
 #include "server/store/directory/place_file.h"

@@ -20,7 +20,7 @@
 #include "protocol/etcd_snapshot/wal_reader.h"
 #include "protocol/membership/membership.h"
 #include "server/etcd_entry/flags.h"
-#include "server/main/commands/etcd_member_dir.h"
+#include "server/etcd_entry/start/etcd_member_dir.h"
 #include "znode/state.h"
 
 namespace paddock {

@@ -11,7 +11,7 @@
 
 #include "protocol/base/result.h"
 #include "server/etcd_entry/translate.h"
-#include "server/store/directory/survey.h"
+#include "server/startup/listings.h"
 
 namespace paddock {
 
@@ -21,8 +21,6 @@ const char* etcd_restore_command();
 // The store in a dataDir or dataLogDir, and those that have been set aside there.
 std::string store_path(const std::string& directory);
 std::vector<std::string> quarantines_in(const std::string& directory);
-// The entries of that store. It has none if it cannot be read.
-store::Listing list_store(const std::string& directory);
 // The current epoch of the store in `server_dir`. Nothing if it cannot be read.
 std::optional<uint32_t> epoch_in(const std::string& server_dir);
 // Whether a server has run alone on that store, or has joined a cluster. An unreadable store may have.
@@ -32,7 +30,6 @@ inline bool has_joined_cluster(const std::string& server_dir) {
 
 // These return nothing for a missing file, and also for an unreadable one. expect_readable() fails for that.
 bool is_present(const std::string& path);
-std::vector<std::string> names_in_directory(const std::string& directory);
 // etcd's files can be large.
 std::string first_bytes_of(const std::string& path);
 std::string first_word_in(const std::string& path);

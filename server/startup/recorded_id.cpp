@@ -1,4 +1,4 @@
-#include "server/main/startup/recorded_id.h"
+#include "server/startup/recorded_id.h"
 
 #include <random>
 

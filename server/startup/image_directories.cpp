@@ -1,4 +1,4 @@
-#include "server/main/commands/image_directories.h"
+#include "server/startup/image_directories.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "server/etcd_entry/member_layout.h"
-#include "server/main/commands/etcd_files.h"
+#include "server/startup/listings.h"
 #include "server/system/image.h"
 
 namespace paddock {

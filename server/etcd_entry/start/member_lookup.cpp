@@ -1,4 +1,4 @@
-#include "server/main/commands/member_lookup.h"
+#include "server/etcd_entry/start/member_lookup.h"
 
 #include <fmt/format.h>
 
