@@ -1,7 +1,6 @@
 #include "protocol/base/text.h"
 #include "protocol/config/text_file.h"
 #include "protocol/membership/membership_lines.h"
-#include "server/config/atomic_file.h"
 #include "server/config/config.h"
 #include "server/config/defines.h"
 #include "server/config/jvm_flags.h"

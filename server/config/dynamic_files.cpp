@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "protocol/base/text.h"
+#include "protocol/config/durable_files.h"
 #include "protocol/config/text_file.h"
 #include "protocol/membership/membership_lines.h"
-#include "server/config/atomic_file.h"
 #include "server/config/config.h"
 
 namespace paddock::config {
@@ -84,16 +84,16 @@ std::string DynamicFiles::dynamic_file(int64_t version) const {
 Status DynamicFiles::back_up() const {
   const auto text = read_file(static_file_);
   if (!text) return text.fault();
-  return write_atomically(static_file_ + ".bak", *text);
+  return durable_files::replace(static_file_ + ".bak", *text);
 }
 
 Status DynamicFiles::propose(const zab::Membership& membership) const {
-  return write_atomically(next_file(), file_text(membership, true));
+  return durable_files::replace(next_file(), file_text(membership, true));
 }
 
 Status DynamicFiles::commit(const zab::Membership& membership, ServerId self) const {
   const std::string path = dynamic_file(membership.version);
-  if (auto written = write_atomically(path, file_text(membership, false)); !written) return written;
+  if (auto written = durable_files::replace(path, file_text(membership, false)); !written) return written;
   const auto text = read_text(static_file_);
   if (!text) return text.fault();
   const auto own = membership.members.find(self);
@@ -103,7 +103,7 @@ Status DynamicFiles::commit(const zab::Membership& membership, ServerId self) co
   auto edited = pointing_to(*text, path, moved);
   if (!edited) return make_fault("{}, {}", static_file_, edited.fault().message);
   if (!moved.secure_client) *edited += moved_secure_port(*text, self);
-  if (auto written = write_atomically(static_file_, *edited); !written) return written;
+  if (auto written = durable_files::replace(static_file_, *edited); !written) return written;
   std::error_code error;
   std::filesystem::remove(next_file(), error);
   return ok_status();

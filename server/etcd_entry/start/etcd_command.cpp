@@ -8,10 +8,10 @@
 #include <filesystem>
 
 #include "protocol/base/text.h"
+#include "protocol/config/durable_files.h"
 #include "protocol/config/text_file.h"
 #include "protocol/etcd/messages.h"
 #include "protocol/membership/membership_lines.h"
-#include "server/config/atomic_file.h"
 #include "server/etcd/auth/passwords.h"
 #include "server/etcd_entry/config_file.h"
 #include "server/etcd_entry/start/etcd_files.h"
@@ -140,11 +140,11 @@ Status write_start_files(const std::string& data_dir, etcd_entry::Translation tr
     if (done) done = provide_certificate(certificate);
   }
   if (done)
-    done = config::write_atomically(etcd_entry::myid_in(data_dir),
-                                    fmt::format("{}\n", translation.cluster.self));
-  if (done) done = config::write_atomically(entry.config(), translation.config_text());
+    done =
+        durable_files::replace(etcd_entry::myid_in(data_dir), fmt::format("{}\n", translation.cluster.self));
+  if (done) done = durable_files::replace(entry.config(), translation.config_text());
   if (!done) return done;
-  if (translation.may_bootstrap) return config::write_atomically(store::kInitializeFile.in(data_dir), "");
+  if (translation.may_bootstrap) return durable_files::replace(store::kInitializeFile.in(data_dir), "");
   // A start as a new member may have left the file behind, or the store's note of it.
   done = remove_durably(store::kInitializeFile.in(data_dir));
   return done ? remove_durably(store::kInitializedFile.in(store_path(data_dir))) : done;

@@ -14,9 +14,9 @@
 #include <sstream>
 #include <tuple>
 
+#include "protocol/config/durable_files.h"
 #include "protocol/config/owned_files.h"
 #include "protocol/config/text_file.h"
-#include "server/config/atomic_file.h"
 #include "server/config/config.h"
 #include "server/etcd_entry/start/etcd_files.h"
 #include "server/etcd_entry/start/etcd_quarantine.h"
@@ -251,7 +251,7 @@ Status stamp_for_earlier_release(const MemberLayout& layout) {
   MemberStamp stamp = stamp_of_store(layout.earlier_store());
   if (stamp.id.empty()) stamp.id = new_stamp_id();
   Status done = make_private_directory(entry.directory);
-  if (done) done = config::write_atomically(entry.member_id(), stamp.id + "\n");
+  if (done) done = durable_files::replace(entry.member_id(), stamp.id + "\n");
   return done ? stamp_member(layout, stamp) : done;
 }
 

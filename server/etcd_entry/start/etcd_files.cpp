@@ -11,10 +11,10 @@
 #include <sstream>
 
 #include "protocol/base/text.h"
+#include "protocol/config/durable_files.h"
 #include "protocol/config/owned_files.h"
 #include "protocol/config/text_file.h"
 #include "protocol/reports/port_report.h"
-#include "server/config/atomic_file.h"
 #include "server/etcd_entry/member_layout.h"
 #include "server/net/tls/self_signed.h"
 #include "server/store/directory/directory_move.h"
@@ -146,15 +146,15 @@ Status provide_certificate(const etcd_entry::AutoCertificate& wanted) {
   if (!made) return made.fault();
   Status done = make_private_directory(wanted.directory);
   restrict_mode(wanted.directory, S_IRWXU);
-  if (done) done = config::write_atomically(wanted.key_file(), made->key);
+  if (done) done = durable_files::replace(wanted.key_file(), made->key);
   restrict_mode(wanted.key_file(), S_IRUSR | S_IWUSR);
-  return done ? config::write_atomically(wanted.certificate_file(), made->certificate) : done;
+  return done ? durable_files::replace(wanted.certificate_file(), made->certificate) : done;
 }
 
 Fault note_etcd_peer(const std::string& server_dir, const std::string& address) {
   const etcd_entry::EntryFiles entry = etcd_entry::entry_files(server_dir);
   Status noted = make_private_directory(entry.directory);
-  if (noted) noted = config::write_atomically(entry.etcd_peer(), address + "\n");
+  if (noted) noted = durable_files::replace(entry.etcd_peer(), address + "\n");
   return make_fault("the peer {} is a real etcd. {}{}", address, how_to_move_from_etcd(),
                     noted ? "" : "; " + noted.fault().message);
 }

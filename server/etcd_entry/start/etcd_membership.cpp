@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/config/durable_files.h"
 #include "protocol/membership/membership_lines.h"
-#include "server/config/atomic_file.h"
 #include "server/config/settings/port_list.h"
 #include "server/etcd_entry/start/etcd_files.h"
 #include "server/etcd_entry/start/member_lookup.h"
@@ -226,7 +226,7 @@ Status check_translation(const etcd_entry::Translation& translation) {
 
 Status record_membership(const etcd_entry::Flags& flags, const etcd_entry::EntryFiles& entry) {
   if (Status removed = remove_durably(entry.removed()); !removed) return removed;
-  return flags.is_on(kForceNewCluster) ? config::write_atomically(entry.forced(), "")
+  return flags.is_on(kForceNewCluster) ? durable_files::replace(entry.forced(), "")
                                        : remove_durably(entry.forced());
 }
 

@@ -4,8 +4,8 @@
 
 #include <filesystem>
 
+#include "protocol/config/durable_files.h"
 #include "protocol/config/owned_files.h"
-#include "server/config/atomic_file.h"
 #include "server/etcd_entry/start/etcd_files.h"
 #include "server/etcd_entry/start/etcd_stamps.h"
 
@@ -50,7 +50,7 @@ Status finish_return(const MemberLayout& layout, const DataDirs& place) {
   // In the earlier layout, the data now belongs to the `member` that is in place.
   const std::string id = stamp_in(layout.database()).id;
   if (done && place.data_dir == layout.data_dir && !id.empty())
-    done = config::write_atomically(returned.member_id(), id + "\n");
+    done = durable_files::replace(returned.member_id(), id + "\n");
   return done ? rename_if_there(returned.directory, entry) : done;
 }
 
@@ -74,7 +74,7 @@ Result<std::string> quarantine_member(const MemberLayout& layout, const DataDirs
   }
   const std::string name = unused_quarantine_name(layout, place.log_dir);
   Status done = make_private_directory(entry.directory);
-  if (done) done = config::write_atomically(entry.move_note(), name + "\n");
+  if (done) done = durable_files::replace(entry.move_note(), name + "\n");
   if (done) done = move_store(place, name);
   if (!done) return done.fault();
   return place.data_dir + "/" + name;

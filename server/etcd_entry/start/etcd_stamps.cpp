@@ -8,7 +8,7 @@
 #include <sstream>
 #include <string_view>
 
-#include "server/config/atomic_file.h"
+#include "protocol/config/durable_files.h"
 #include "server/etcd_entry/start/etcd_files.h"
 #include "server/recovery/context.h"
 
@@ -135,17 +135,17 @@ Status stamp_member(const MemberLayout& layout, const MemberStamp& stamp) {
   constexpr const char* kExplanation =
       "\nThis file holds no keys, and is not a backup. Use `etcdctl snapshot save` for that.\n";
   if (done && id != stamp.id)
-    done = config::write_atomically(layout.database(), stamp_line(stamp) + kExplanation);
+    done = durable_files::replace(layout.database(), stamp_line(stamp) + kExplanation);
   if (!done || !wal_files_in(layout.wal()).empty()) return done;
-  return config::write_atomically(layout.first_wal(), placeholder_wal());
+  return durable_files::replace(layout.first_wal(), placeholder_wal());
 }
 
 Status stamp_store(const MemberLayout& layout, const store::DataDirs& place) {
   const std::string store = place.store().data;
   const std::string id = new_stamp_id();
   const auto write = [&](const std::string& directory, const std::string& rest) {
-    return config::write_atomically(stamp_file(directory),
-                                    fmt::format("{}\n{} {} {}\n", stamp_line({id}), kLogsWord, id, rest));
+    return durable_files::replace(stamp_file(directory),
+                                  fmt::format("{}\n{} {} {}\n", stamp_line({id}), kLogsWord, id, rest));
   };
   // A log that the operator later moves to a --wal-dir has no stamp.
   if (!place.has_log_dir())

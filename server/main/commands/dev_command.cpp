@@ -16,8 +16,8 @@
 
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
+#include "protocol/config/durable_files.h"
 #include "protocol/config/text_file.h"
-#include "server/config/atomic_file.h"
 #include "server/config/jvm_flags.h"
 
 namespace paddock {
@@ -169,7 +169,7 @@ Result<config::CommandLine> prepare_dev_start(const config::CommandLine& given) 
 
   if (const Status created = create_dev_directory_without_signals(); !created) return created.fault();
   const std::string file = dev_directory.path + "/zoo.cfg";
-  if (const Status written = config::write_atomically(file, *text + dev_data_dir_line()); !written)
+  if (const Status written = durable_files::replace(file, *text + dev_data_dir_line()); !written)
     return written.fault();
   config::CommandLine start{{file}, ""};
   for (const config::Define& define : defines) start.arguments.push_back("-D" + define.option);

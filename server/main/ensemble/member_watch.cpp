@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "protocol/base/host_port.h"
-#include "server/config/atomic_file.h"
+#include "protocol/config/durable_files.h"
 #include "server/etcd_entry/member_layout.h"
 #include "server/logging/logger.h"
 
@@ -38,7 +38,7 @@ bool MemberWatch::tick() {
   // Without the marker, the next start synchronizes once more and then stops here again.
   std::error_code absent;
   if (!std::filesystem::exists(std::filesystem::path(marker_).parent_path(), absent)) return true;
-  if (const Status written = config::write_atomically(marker_, ""); !written)
+  if (const Status written = durable_files::replace(marker_, ""); !written)
     logging::error("configuration_not_written", {{"reason", written.fault().message}});
   return true;
 }

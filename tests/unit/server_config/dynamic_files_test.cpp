@@ -5,7 +5,6 @@
 
 #include "protocol/config/text_file.h"
 #include "protocol/membership/membership_lines.h"
-#include "server/config/atomic_file.h"
 #include "server/config/config.h"
 #include "tests/files/temporary_directory.h"
 
