@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdlib>
 #include <utility>
 
 #include "client/cli/suggestion.h"
@@ -76,6 +77,12 @@ bool is_stray_host(const Command& command, const std::vector<std::string>& words
   return command.most == 1 && word != "true" && word != "false" && word != "watch";
 }
 
+// `placeholders` is the usage text of a flag's value, or of a command's parameters.
+bool takes_local_path(std::string_view placeholders) {
+  const auto has = [&](std::string_view word) { return placeholders.find(word) != placeholders.npos; };
+  return has("FILE") || has("DIR") || has("SNAPSHOT");
+}
+
 class Parser {
  public:
   Parser(std::vector<Word> words, bool has_options, bool is_lenient = false)
@@ -120,6 +127,11 @@ class Parser {
   void fail(Scope scope, std::string message) {
     std::string& error = scope == Scope::global ? line_.option_error : line_.error;
     if (error.empty()) error = std::move(message);
+  }
+
+  void expand(Scope scope, std::string_view placeholders, std::string& value) {
+    const Status expanded = takes_local_path(placeholders) ? expand_home(value) : ok_status();
+    if (!expanded) fail(scope, expanded.fault().message);
   }
 
   const FlagSpec* find(Scope scope, std::string_view name) const {
@@ -256,7 +268,8 @@ class Parser {
     if (scope == Scope::global) line_.options.switched_off.insert(flag.name);
   }
 
-  void add(Scope scope, const FlagSpec& flag, const std::string& value) {
+  void add(Scope scope, const FlagSpec& flag, std::string value) {
+    expand(scope, flag.value, value);
     Arguments& given = scope == Scope::global ? line_.options : line_.arguments;
     if (!flag.value.empty() && !flag.is(kRepeated)) {
       // `--ca "$UNSET"` must not connect without TLS.
@@ -267,11 +280,12 @@ class Parser {
       if (given.text(flag.name, value) != value)
         fail(scope, fmt::format("{} is given twice with different values", flag.name));
     }
-    given.add(flag.name, value);
+    given.add(flag.name, std::move(value));
     last_flag_ = flag.name;
   }
 
   void check_arguments() {
+    for (Word& word : line_.arguments.words()) expand(Scope::command, command().parameters, word.text);
     const Arguments& given = line_.arguments;
     const std::string advice =
         command().count_advice.empty() ? "" : "; " + std::string(command().count_advice);
@@ -403,6 +417,15 @@ bool is_lenient(const Arguments& options) {
 Result<Arguments> parse_flags(const std::vector<FlagSpec>& flags, const std::vector<Word>& words) {
   const Command bare{.name = "", .summary = "", .flags = flags};
   return Parser(words, false).parse_only(bare);
+}
+
+Status expand_home(std::string& path) {
+  if (path != "~" && !path.starts_with("~/")) return ok_status();
+  const char* const home = std::getenv("HOME");
+  if (home == nullptr || *home == '\0')
+    return make_fault("cannot expand {}, because HOME is not set. Write the whole path", path);
+  path.replace(0, 1, home);
+  return ok_status();
 }
 
 std::optional<bool> parse_switch(std::string_view text) {

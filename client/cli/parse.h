@@ -1,4 +1,4 @@
-// The parser of the command line, of lines at the prompt and of scripts. Pure.
+// The parser of the command line, of lines at the prompt and of scripts. It reads only $HOME.
 //
 // Flags may stand anywhere up to "--", and may be joined: "-se", "-v3", "--at=5". "-5", "-" and quoted words
 // are not flags. A misspelled or misplaced flag is an error, and is never read as another flag or as data.
@@ -37,6 +37,9 @@ Invocation parse_line(const CommandTable& table, const std::vector<Word>& words,
 bool is_lenient(const Arguments& options);
 // Only flags and arguments, such as those of one operation of `multi`.
 Result<Arguments> parse_flags(const std::vector<FlagSpec>& flags, const std::vector<Word>& words);
+
+// Replaces the "~" of a local path that is "~" or begins with "~/". Fails for those if $HOME is not set.
+Status expand_home(std::string& path);
 
 // Reads true, yes, on and 1, and their opposites, in any letter case.
 std::optional<bool> parse_switch(std::string_view text);

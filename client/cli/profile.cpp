@@ -39,7 +39,7 @@ Status add_setting(std::string_view line, const fs::path& directory, std::set<st
     return make_fault("expected KEY=VALUE");
   const FlagSpec* spec = find_flag(keys, "--" + key);
   if (spec == nullptr) return unknown_key(keys, key);
-  const std::string value(trim(line.substr(equals + 1)));
+  std::string value(trim(line.substr(equals + 1)));
   if (!seen.insert(key).second) return make_fault("{} is given twice", key);
   if (value.empty()) return make_fault("the value of {} is empty", key);
   if (key == "digest" && value.find(':') != value.npos)
@@ -49,6 +49,7 @@ Status add_setting(std::string_view line, const fs::path& directory, std::set<st
       return make_fault("a value takes neither quotes nor a comment");
     if (const auto servers = parse_connect_string(value); !servers) return servers.fault();
   }
+  if (Status expanded = spec->value == "FILE" ? expand_home(value) : ok_status(); !expanded) return expanded;
   const std::optional<bool> is_on = spec->value.empty() ? parse_switch(value) : true;
   if (!is_on) return make_fault("{} must be true or false", key);
   if (*is_on) settings.add(spec->name, spec->value == "FILE" ? (directory / value).string() : value);
@@ -145,7 +146,8 @@ Result<std::optional<Profile>> load_profile(const Arguments& options, Warn warn)
   profile.is_default = profile.path.empty();
   if (profile.is_default && !options.has("--zkcli")) profile.path = default_profile_path();
   if (profile.path.empty() || profile.path == "none") return std::optional<Profile>();
-  const auto text = read_settings_file(profile.path);
+  const Status expanded = expand_home(profile.path);
+  const auto text = expanded ? read_settings_file(profile.path) : expanded.fault();
   if (!text) return make_fault("profile: {}; --profile none runs without it", text.fault().message);
   const fs::path file = linked_file(profile.path);
   if (profile.is_default) profile.path = file;

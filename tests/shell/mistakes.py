@@ -200,6 +200,32 @@ class Files(TreeCase):
                                   capture_output=True, check=False, env=self.environment, timeout=PATIENCE_S)
             self.assertEqual((done.returncode, done.stdout.decode()), (0, "\u00e4\n"), done.stderr)
 
+    def test_a_script_with_only_cr_as_line_ends_is_refused_until_it_is_converted(self):
+        for script in ("# a comment\rset /app new\r", "set /app new\rsync /\r", "set /app 'new'\rsync /\n"):
+            for words, text in (((), script), (("--zkcli",), script), (("-c", script), None)):
+                code, _, err = self.run_shell(*words, text=text)
+                self.assertEqual((code, "Convert it with tr" in err), (2, True), err)
+        self.assertEqual(self.tree(), self.before)
+        self.assertEqual(self.out(text="# a comment\rset /app new\rget /app\r".replace("\r", "\n")), "new\n")
+        self.assertEqual(self.out(text="set /app 'a\rb'\r\n"), "")
+
+    def test_a_tilde_in_a_local_path_is_the_home_directory(self):
+        home = self.directory / "home"
+        home.mkdir()
+        (home / "value").write_text("new")
+        (home / "own.profile").write_text(f"server={self.address}\ndigest=ann\npassword-file=~/value\n")
+        script = ("set -f ~/value /app", "cp -r /app dir:~/d", "cp -r dir:~/d json:~/f", "diff json:~/f /app",
+                  "create /tilde ~/value", "get /tilde")
+        code, out, err = self.run_shell("--profile=~/own.profile", "--stop", "-c", "\n".join(script), HOME=str(home))
+        self.assertEqual((code, out.splitlines()[-1:]), (0, ["~/value"]), err)
+        self.assertEqual({file.name for file in home.iterdir()}, {"value", "own.profile", "d", "f"})
+        for words in (("snapshot", "~/missing"), ("diff", "backup:~/missing", "/app"), ("restore", "--from", "~/missing")):
+            self.assertIn(f"{home}/missing", self.run_shell(*words, HOME=str(home))[2])
+        for words in (("cp", "/app", "dir:~/d"), ("backup", "~/b")):
+            code, _, err = self.run_shell(*words, HOME="")
+            self.assertEqual((code, "HOME is not set" in err), (2, True), err)
+        self.assertFalse((self.directory / "~").exists())
+
 
 class Limits(TreeCase):
     def test_a_value_above_the_servers_limit_names_the_setting(self):

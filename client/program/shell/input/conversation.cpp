@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <iostream>
 #include <sstream>
 
@@ -9,6 +10,7 @@
 #include "client/program/shell/input/line_editor.h"
 #include "client/program/shell/input/prompt_history.h"
 #include "client/program/shell/input/script_reader.h"
+#include "client/program/shell/input/words.h"
 #include "protocol/base/text.h"
 
 namespace paddock::client::shell {
@@ -21,6 +23,15 @@ bool has_command(std::string_view line) {
   return !text.empty() && !text.starts_with('#');
 }
 
+// A script whose lines end with only CR arrives as one line. In quotes, a CR is data.
+bool joins_lines(std::string_view line) {
+  auto count = std::ranges::count(trim(line), '\r');
+  if (const auto words = count > 0 && has_command(line) ? split_words(line) : std::vector<Word>()) {
+    for (const Word& word : *words) count -= std::ranges::count(word.text, '\r');
+  }
+  return count > 0;
+}
+
 // With `forgets_failures`, only the last command counts. As in zkCli, `quit` does not count as one.
 ExitCode run_lines(Shell& shell, const LineSource& next, const ScriptOptions& options,
                    bool forgets_failures) {
@@ -28,6 +39,9 @@ ExitCode run_lines(Shell& shell, const LineSource& next, const ScriptOptions& op
   ExitCode last_failure = ExitCode::ok;
   std::string line;
   while (!shell.quitting() && next({}, line)) {
+    if (joins_lines(line))
+      return shell.wrong_usage(
+          R"(The script has a CR without LF as a line end. Convert it with tr '\r' '\n')");
     const ExitCode code = shell.run_line(line);
     if (forgets_failures && has_command(line) && !shell.quitting()) last_failure = ExitCode::ok;
     if (code == ExitCode::ok) continue;

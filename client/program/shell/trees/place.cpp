@@ -1,5 +1,6 @@
 #include "client/program/shell/trees/place.h"
 
+#include "client/cli/parse.h"
 #include "client/program/shell/input/working_path.h"
 #include "protocol/base/paths.h"
 
@@ -25,6 +26,7 @@ Result<Place> parse_backup_place(std::string_view text) {
   if (place.backups.empty() || rest.ends_with(':') || rest.ends_with('@'))
     return make_fault("'{}' has an empty part; write backup:DIR[@WHEN][:PATH]", text);
   if (!is_valid_path(place.path)) return make_fault("'{}' is not a valid node path", place.path);
+  if (const Status expanded = cli::expand_home(place.backups); !expanded) return expanded.fault();
   return place;
 }
 
@@ -55,6 +57,7 @@ Result<Place> Place::parse(std::string_view text, std::string_view working) {
   }
   const bool node = place.kind == Kind::here || place.kind == Kind::elsewhere;
   if (place.path.empty()) return make_fault("'{}' names no file", text);
+  if (const Status expanded = cli::expand_home(place.path); !expanded) return expanded.fault();
   if (node && !is_valid_path(place.path)) return make_fault("'{}' is not a valid node path", place.path);
   return place;
 }

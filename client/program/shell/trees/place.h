@@ -1,4 +1,4 @@
-// Place: where a tree is, as cp, mirror and diff name it. Pure.
+// Place: where a tree is, as cp, mirror and diff name it. It reads only $HOME, for "~/".
 //
 //   /app, ../app             a node of this server
 //   zk://HOST:PORT[,...]/app a node of another one
