@@ -4,6 +4,7 @@ import fcntl
 import itertools
 import json
 import os
+import re
 import resource
 import signal
 import stat
@@ -11,10 +12,11 @@ import struct
 import subprocess
 
 from shell_case import PATIENCE_S, cases, main  # isort: skip
+from harness import missing
 from harness.jute import Writer
 from harness.proxy import Proxy
 from harness.wire import OPEN_ACL, OPS, create_body, set_body
-from tree_case import OWNER, PRIVATE, READABLE, Node, TreeCase, Trees
+from tree_case import OWNER, PRIVATE, READABLE, Node, TreeCase, Trees, pass_through_git
 from tree_rules import read_json
 
 MARK = ".paddock-incomplete"
@@ -229,6 +231,126 @@ class Acls(ExportCase):
         self.assertEqual(self.trees.read("/copy"), tree)
 
 
+class Parts(ExportCase):
+    def setUp(self):
+        super().setUp()
+        self.tree = {"": Node(None), "/%a": Node(), "/%a/token": Node(b"public"), "/db": SECRET, "/db/password": SECRET}
+        self.trees.put("/app", self.tree)
+        self.owner("mirror", "-a", "/app", "dir:saved")
+
+    def assert_loads(self, place, root):
+        self.trees.replace("/copy", {})
+        self.assertEqual(self.owner("cp", "-r", "-a", place, "/copy"), "")
+        self.assertEqual(self.trees.read("/copy"), self.trees.read(root))
+
+    def test_a_part_is_loaded_with_the_acls_of_its_export(self):
+        (self.directory / "link").symlink_to("saved/db")
+        for place in ("dir:saved/db", "dir:saved/db/", "dir:saved/%25a/../db/.", "dir:link"):
+            self.assert_loads(place, "/app/db")
+
+    def test_an_export_of_a_part_updates_the_acls_of_the_whole(self):
+        for acl, flags, part in ((PRIVATE, ("-a",), "/%a"), (READABLE, (), "/%a"), (PRIVATE, ("-a",), "/%a/token")):
+            self.trees.replace("/app/%a/token", {"": Node(b"x", acl)})
+            self.owner("mirror", *flags, "/app" + part, "dir:saved" + part.replace("%", "%25"))
+            self.assert_loads("dir:saved", "/app")
+
+    def test_an_export_of_a_part_keeps_what_that_of_another_part_has_saved_meanwhile(self):
+        self.trees.put("/app/db", {f"/n{i:04}": b"" for i in range(1000)})  # so the values take two batches
+        self.trees.replace("/app/%a/token", {"": SECRET})
+        reads = itertools.count()
+
+        def export_another_part(op):
+            if op == OPS["getData"] and next(reads) == 1000:
+                self.owner("mirror", "-a", "/app/%a", "dir:saved/%25a")
+        self.owner("-s", self.proxy(self.server, export_another_part), "mirror", "-a", "/app/db", "dir:saved/db")
+        self.assert_loads("dir:saved", "/app")
+
+    def test_a_second_acl_file_is_refused_until_it_is_deleted_or_replaced(self):
+        second = self.directory / "saved/db/.acl"
+        for repair in (second.unlink, *(lambda part=part: self.owner("mirror", "-a", "/app" + part, "dir:saved" + part) for part in ("", "/db"))):
+            second.write_text(json.dumps([{"path": "", "acl": PRIVATE_JSON}]))
+            for words in (("cp", "-r", "-a", "dir:saved", "/new"), ("cp", "-r", "-a", "dir:saved/db", "/new"), ("mirror", "/app", "dir:saved")):
+                self.assertIn("db/.acl is inside the export", self.owner(*words, code=1))
+            self.assertEqual(self.trees.read("/new"), {})
+            repair()
+            self.assert_loads("dir:saved", "/app")
+
+    def test_a_part_does_not_replace_an_acl_file_that_it_cannot_read(self):
+        (self.directory / "saved/.acl").write_text("damaged")
+        self.owner("cp", "-r", "-a", "dir:saved/db", "/new", code=1)
+        self.assertIn("/saved with mirror -a", self.owner("mirror", "-a", "/app/db", "dir:saved/db", code=1))
+        self.owner("mirror", "-a", "/app", "dir:saved")
+        self.assert_loads("dir:saved/db", "/app/db")
+
+    def test_an_acl_file_of_another_program_or_in_a_shared_directory_makes_no_export(self):
+        for name, mode, text in (("other", 0o700, "allow all"), ("shared", 0o1777, "[]")):
+            (self.directory / name).mkdir()
+            (self.directory / name).chmod(mode)
+            (self.directory / name / ".acl").write_text(text)
+            self.owner("mirror", "-a", "/app", f"dir:{name}/saved")
+            self.assert_loads(f"dir:{name}/saved", "/app")
+            self.assertEqual((self.directory / name / ".acl").read_text(), text)
+
+
+class Directories(ExportCase):
+    def setUp(self):
+        super().setUp()
+        self.tree = {"": Node(None), "/.null": Node(None), "/a": Node(b"a"), "/a/flag": Node(None), "/b": Node(b"b")}
+        self.trees.put("/app", self.tree)
+        self.owner("mirror", "/app", "dir:saved")
+
+    def test_a_mirror_deletes_nothing_for_an_empty_directory_until_it_is_marked(self):
+        (self.directory / "empty/.git").mkdir(parents=True)
+        self.owner("mirror", "/app", "json:f")
+        self.owner("mirror", "dir:empty", "/new")
+        self.owner("mirror", "--keep", "dir:empty", "/app")
+        places = ("/app", "dir:saved", "json:f")
+        for place in places:
+            refusal = self.owner("mirror", "dir:empty", place, code=1)
+            self.owner("diff", place, "/app")
+        self.assertEqual(self.trees.read("/app"), self.tree)
+        (self.directory / refusal.partition("create the file ")[2].strip()).touch()
+        for place in places:
+            self.owner("mirror", "dir:empty", place)
+            self.owner("diff", place, "/new")
+
+    def test_an_export_survives_git_also_if_an_earlier_release_has_begun_it(self):
+        for mark in list(self.directory.rglob(".null")):
+            mark.unlink()
+        for tree in (self.tree, {"": Node(b"x"), "/a": Node(None)}, {"": Node(None)}):
+            self.trees.replace("/app", tree)
+            self.owner("mirror", "/app", "dir:saved")
+            pass_through_git(self.directory / "saved")
+            self.owner("mirror", "dir:saved", "/copy")
+            self.assertEqual(self.trees.read("/copy"), tree)
+
+    def test_an_export_leaves_older_generations_alone_and_keeps_the_modes(self):
+        (self.directory / "saved/..data").mkdir()
+        (self.directory / "saved/b").rename(self.directory / "saved/..data/b")
+        (self.directory / "saved/b").symlink_to("..data/b")
+        (self.directory / "saved/a/.data").chmod(0o640)
+        subprocess.run(["cp", "-al", "saved", "older"], cwd=self.directory, check=True)
+        changed = {"": Node(b"x"), "/a": Node(b"y"), "/b": Node(b"z")}
+        self.trees.replace("/app", changed)
+        self.owner("mirror", "/app", "dir:saved")
+        for name, tree in (("older", self.tree), ("saved", changed)):
+            self.owner("mirror", "dir:" + name, "/copy")
+            self.assertEqual(self.trees.read("/copy"), tree)
+        self.assertEqual(stat.S_IMODE((self.directory / "saved/a/.data").stat().st_mode), 0o640)
+        self.assertTrue((self.directory / "saved/b").is_symlink())
+
+    def test_an_export_fails_if_two_nodes_would_get_one_file(self):
+        self.trees.put("/app", {"/c": b"c", "/d": b"d"})
+        for target in ("d", "b", "a/.data"):
+            (self.directory / "saved/c").unlink(missing_ok=True)
+            (self.directory / "saved/c").symlink_to(target)
+            self.assertIn("Delete that link", self.owner("mirror", "/app", "dir:saved", code=1))
+        (self.directory / "saved/c").unlink()
+        os.link(self.directory / "saved/b", self.directory / "saved/c")
+        self.owner("mirror", "/app", "dir:saved")
+        self.owner("diff", "/app", "dir:saved")
+
+
 class JsonFiles(ExportCase):
     TEXT = '[\n{"path":"","data":"new"}\n]\n'
 
@@ -259,6 +381,33 @@ class JsonFiles(ExportCase):
         self.assertTrue((self.directory / "outer").is_symlink())
         self.file.symlink_to("inner")
         self.assertIn("symbolic link", self.owner("cp", "/app", "json:outer", code=1))
+
+    def traced_export(self, name, *options, code=0):
+        """Returns the names of the successful calls that strace shows, each with its last path, and the errors."""
+        missing.require("strace")
+        trace = self.directory / "trace"
+        done = subprocess.run(["strace", "-fy", "-o", trace, *options, cases.options.shell, *OWNER, "cp", "/app", f"json:{name}"],
+                              cwd=self.directory, env=self.environment, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        self.assertEqual(done.returncode, code, done.stderr)
+        self.assertEqual(self.file.read_text(), self.TEXT)
+        return re.findall(r'(fsync|syncfs|rename)\w*\(.*[<"](.+)[>"].*= 0', trace.read_text()), done.stderr
+
+    def test_an_export_syncs_its_file_and_then_the_directory_that_gets_the_name(self):
+        file = self.file.resolve()
+        (self.directory / "link").symlink_to(file)
+        calls, _ = self.traced_export("link", "-e", "trace=fsync,/^rename")
+        self.assertEqual(calls, [("fsync", f"{file}.part"), ("rename", str(file)), ("fsync", str(file.parent))])
+
+    def test_an_export_fails_if_its_directory_cannot_be_synced(self):
+        file = self.file.resolve()
+        _, errors = self.traced_export(file, "-P", file.parent, "-e", "inject=fsync:error=EIO", code=1)
+        self.assertIn(f"{file}: Input/output error", errors)
+        self.traced_export(file, "-P", file.parent, "-e", "inject=fsync:error=EINVAL")
+
+    def test_an_export_into_an_unreadable_directory_syncs_the_file_system(self):
+        file = self.file.resolve()
+        calls, _ = self.traced_export(file, "-P", file.parent, "-P", file, "-e", "inject=openat:error=EACCES")
+        self.assertIn(("syncfs", str(file)), calls)
 
     def test_a_fifo_is_written_directly(self):
         os.mkfifo(fifo := self.directory / "fifo")

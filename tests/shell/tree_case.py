@@ -1,6 +1,7 @@
 """What the tests of cp, mirror, diff and restore share: trees that are written and read without the shell."""
 import base64
 import hashlib
+import os
 from typing import NamedTuple
 
 from shell_case import ShellCase  # isort: skip
@@ -20,6 +21,13 @@ class Node(NamedTuple):
     data: bytes | None = b""
     acl: list = OPEN_ACL
     is_ephemeral: bool = False
+
+
+def pass_through_git(directory):
+    """Git keeps no empty directory."""
+    for inner, _, _ in os.walk(directory, topdown=False):
+        if not os.listdir(inner):
+            os.rmdir(inner)
 
 
 class Trees(Session):

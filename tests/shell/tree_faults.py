@@ -17,12 +17,12 @@ from shell_case import PATIENCE_S, cases, free_port, main  # isort: skip
 from harness.jute import Writer
 from harness.wire import OPEN_ACL, create_body, set_body
 from lock_step import HANDSHAKE, PING, WRITES, LockStep
-from tree_case import OWNER, PRIVATE, READABLE, Node, TreeCase
+from tree_case import OWNER, PRIVATE, READABLE, Node, TreeCase, pass_through_git
 
 SUPER = ("--digest", "super:test")
 OTHER_USER = ("--digest", "eve:password")
 SEALED = [(17, *PRIVATE[0][1:])]  # not even its owner may write it or create children
-COMMANDS = ("export", "load", "mirror", "undo", "undelete", "restore")
+COMMANDS = ("export", "part", "rollback", "load", "mirror", "undo", "undelete", "restore")
 FAULTS = ("kill", "interrupt", "permission", "quota", "writer")
 
 
@@ -93,14 +93,16 @@ class Faults(TreeCase):
         self.trees.each("setData", [set_body(root + path, b"theirs")])
         return path
 
-    def hinder(self, rng, fault, words, root, tree):
-        """Runs the command, which reads or writes `root`. Returns its exit code, its messages, and the paths that another client has written."""
+    def hinder(self, rng, fault, words, root, tree, requests=None):
+        """Runs the command, which reads or writes `root`. The fault comes within its first `requests` requests.
+
+        Returns its exit code, its messages, and the paths that another client has written."""
         if fault == "quota":
             size = sum(len(node.data or b"") for node in tree.values())
             self.out(*SUPER, "setquota", *rng.choice((("-N", str(len(tree))), ("-N", str(len(tree) - 2)), ("-B", str(size // 2)))), root)
         login = OTHER_USER if fault == "permission" else OWNER
         is_export = words[-1] != root
-        countdown, written, has_started = rng.randrange(3 * len(tree) if is_export else 8), [], threading.Event()
+        countdown, written, has_started = rng.randrange(requests or (3 * len(tree) if is_export else 8)), [], threading.Event()
 
         def admits(opcode):
             nonlocal countdown
@@ -142,6 +144,47 @@ class Faults(TreeCase):
             if ("world", "anyone") in [(scheme, name) for scheme, name, perms in acl if "a" in perms]:
                 self.assertNotIn(PRIVATE[0][2], [name for _, name, _ in acl], json.dumps(change))
 
+    def travel(self, rng, place):
+        if place.startswith("dir:") and rng.random() < 0.7:
+            pass_through_git(self.directory / place.removeprefix("dir:"))
+
+    def check_part(self, rng, fault, root, place):
+        """After an export of one subtree, the whole and that part load as one state of it, or not at all."""
+        wanted, earlier = random_trees(rng)
+        part = rng.choice([path for path in sorted(wanted) if path.count("/") == 1])
+        self.trees.put(root, earlier)
+        self.out(*OWNER, "mirror", "-a", root, place)
+        self.trees.replace(root, wanted)
+        rest = {path: node for path, node in earlier.items() if not is_at_or_below(path, part)}
+        states = [self.trees.read(root + part)]
+        code, err, _ = self.hinder(rng, fault, ("mirror", "-a", root + part, place + part), root, wanted, 3 * len(states[0]))
+        states.append(self.trees.read(root + part))
+        if code != 0:
+            states.append({path.removeprefix(part): node for path, node in earlier.items() if path not in rest})
+        self.travel(rng, place)
+        wholes = [rest | {part + path: node for path, node in state.items()} for state in states]
+        for source, copy, expected in ((place, root + "-whole", wholes), (place + part, root + "-part", states)):
+            loaded, _, load_err = self.run_shell(*OWNER, "cp", "-r", "-a", source, copy)
+            if code == 0 and "masked" not in err:
+                self.assertEqual(loaded, 0, load_err)
+            if loaded == 0:
+                self.assertIn(self.trees.read(copy), expected, err)
+            if self.trees.read(copy):
+                self.assert_no_secret_was_readable(copy)
+        return code
+
+    def check_rollback(self, rng, fault, root, place):
+        """A script makes a directory, exports into it, and mirrors it back even if the export has not written anything."""
+        wanted, _ = random_trees(rng)
+        self.trees.put(root, wanted)
+        (self.directory / place.removeprefix("dir:")).mkdir()
+        code, err, _ = self.hinder(rng, fault, ("mirror", "-a", root, place), root, wanted, 3)
+        states = [wanted, self.trees.read(root)]
+        loaded, _, load_err = self.run_shell(*SUPER, "mirror", "-a", place, root)
+        self.assertIn(self.trees.read(root), states, err + load_err)
+        self.assertTrue(code == 0 or loaded != 0, err)
+        return code
+
     def check_export(self, rng, fault, root, place):
         """Whatever the export has left is loaded only if it is one whole state of the tree."""
         wanted, earlier = random_trees(rng)
@@ -149,6 +192,7 @@ class Faults(TreeCase):
         self.out(*OWNER, "mirror", "-a", root, place)
         self.trees.replace(root, wanted)
         code, err, _ = self.hinder(rng, fault, ("mirror", "-a", root, place), root, wanted)
+        self.travel(rng, place)
         loaded, _, load_err = self.run_shell(*OWNER, "cp", "-r", "-a", place, root + "-copy")
         if code == 0 and "masked" not in err:
             self.assertEqual(loaded, 0, load_err)
@@ -166,6 +210,7 @@ class Faults(TreeCase):
         point = hex(self.trees.last_zxid)
         if command == "load":
             self.out(*OWNER, "cp", "-r", "-a", root, place)
+            self.travel(rng, place)
         elif command == "mirror":
             self.trees.put(root + "-source", wanted)
         elif command == "restore":
@@ -193,10 +238,10 @@ class Faults(TreeCase):
         for seed, command, fault in itertools.product(range(int(os.environ.get("PADDOCK_SEEDS", "1"))), COMMANDS, FAULTS):
             name = f"{command}-{fault}-{seed}"
             rng = random.Random(name)
-            place = rng.choice(("dir:", "json:")) + name
+            place = ("dir:" if command in ("part", "rollback") else rng.choice(("dir:", "json:"))) + name
+            check = {"export": self.check_export, "part": self.check_part, "rollback": self.check_rollback}.get(command)
             with self.subTest(name):
-                code = (self.check_export(rng, fault, "/" + name, place) if command == "export" else
-                        self.check_write(rng, command, fault, "/" + name, place))
+                code = check(rng, fault, "/" + name, place) if check else self.check_write(rng, command, fault, "/" + name, place)
                 self.outcomes[fault if code else "success"] += 1
         self.assertEqual(self.outcomes.keys(), {*FAULTS, "success", "secret"}, "every fault must have stopped some command")
 

@@ -72,6 +72,7 @@ class Rules(TreeCase):
     def test_mirror_never_deletes_the_servers_nodes(self):
         self.trees.put("", {"/a": b"", "/a/zookeeper": b"", "/zookeeper/quota/a": b""})
         (self.directory / "empty").mkdir()
+        (self.directory / "empty/.null").touch()
         self.assert_exits(1, ("-s", self.address + "/a", "mirror", "dir:empty", "/"), "/zookeeper is not deleted")
         self.out("mirror", "dir:empty", "/")
         self.assert_exits(1, ("mirror", "dir:empty", "/zookeeper/quota"), "belongs to the servers")
@@ -212,6 +213,25 @@ class Rules(TreeCase):
             for path, node in self.trees.read(root).items():
                 self.assertEqual(node.acl, expected[(path + "/").split("/")[1]], path)
         self.assertEqual(self.trees.read("/app")["/missing"].acl, READABLE)
+
+    def test_missing_ancestors_get_the_roots_acl_unless_it_forbids_creating(self):
+        shared, in_subnet = [(5, "world", "anyone")], [(31, "ip", "127.0.0.0/8")]
+        self.trees.put("", {"/shared": Node(b"", shared), "/locks": Node(b"", [(31, "digest", "admin:hash"), *shared])})
+        for number, (parent, acl, expected) in enumerate((("/shared", PRIVATE, PRIVATE), ("/locks", PRIVATE, PRIVATE), ("/locks", in_subnet, in_subnet),
+                                                          ("/shared", [(1, *PRIVATE[0][1:])], shared))):
+            code, _, err = self.run_shell(*OWNER, "cp", "-r", "-a", self.load({"": acl}), f"{parent}/{number}/a/copy")
+            self.assertEqual((code, "the parent's ACL was used" in err), (0, expected != acl), err)
+            self.assertEqual([node.acl for node in self.trees.read(f"{parent}/{number}").values()], [expected, expected, acl])
+
+    def test_a_copy_to_an_existing_root_writes_nothing_without_overwrite(self):
+        self.trees.put("", {"/s": b"", "/s/a": b"", "/t": b"", "/hidden": Node(b"", [(4, "world", "anyone")])})
+        for root in ("/t", "/hidden"):
+            self.assert_exits(1, ("cp", "-r", "/s", root), "Node already exists: " + root)
+            self.assertEqual(list(self.trees.read(root)), [""])
+        self.out("cp", "-r", self.load({"/b": None}), "/t")
+        self.out("-s", self.address + "/t", "cp", "-r", self.load({"": None, "/c": None}), "/")
+        self.out("cp", "-r", "--overwrite", "/s", "/t")
+        self.assertEqual(set(self.trees.read("/t")), {"", "/a", "/b", "/c"})
 
     def test_a_new_node_without_an_acl_is_skipped_if_that_of_its_parent_is_masked_or_hidden(self):
         source = self.load({"": None, "/a": None})

@@ -537,7 +537,7 @@ class Copier {
   Error write(Batch& batch, bool is_last) {
     Nodes wanted = std::exchange(batch, {}).nodes, present;
     sort_nodes(wanted);
-    Error error = std::exchange(has_started_, true) ? Error() : create_ancestors();
+    Error error = std::exchange(has_started_, true) ? Error() : start(wanted.front());
     if (lacks_ancestor_) return error;
     if (!error) error = read_present(wanted, present);
     if (!error && policy_.acls) error = parent_acls_.pass_down(wanted, present);
@@ -545,21 +545,46 @@ class Copier {
     if (!error && is_last) error = read_unwanted(present);
     if (error) return error;
     const Plan plan = make_plan(wanted, present, policy_, context_);
+    if (!policy_.deletion_refusal.empty() && plan.count(Step::Kind::remove) > 0)
+      return failure(policy_.deletion_refusal);
     report_.unchanged += plan.unchanged;
     report_.skips.insert(report_.skips.end(), plan.skips.begin(), plan.skips.end());
     return writer_.write(plan, is_last);
   }
 
   // Begins with a sync, because a server that lags would make nodes look unchanged.
-  Error create_ancestors() {
+  Error start(const Node& first) {
     if (Error error = sync(session_)) return error;
     const std::string& root = policy_.root;
+    if (first.path != root) return {};  // a file without a root needs an existing one
+    if (!policy_.overwrites && root != "/") {
+      const ErrorCode err = session_.send({{OpCode::exists, root}})[0].err;
+      const bool exists = err == ErrorCode::ok || err == ErrorCode::no_auth;
+      if (err != ErrorCode::no_node) return Failure{exists ? ErrorCode::node_exists : err, root};
+    }
+    return create_ancestors(first);
+  }
+
+  // Asks with a transaction that always fails, because only the server can match every kind of entry.
+  bool permits_children(const std::string& path, const std::vector<OwnedAcl>& acl) {
+    TxnOp parent{OpCode::create, path, "", -1, {}};
+    parent.create.acl = acl;
+    const Request probe = multi_of({parent,
+                                    {OpCode::create, path + "/x", "", -1, {}},
+                                    {OpCode::check, path, {}, kImpossibleVersion, {}}});
+    return session_.send({probe})[0].err != ErrorCode::no_auth;
+  }
+
+  Error create_ancestors(const Node& top) {
+    const std::string& root = top.path;
     for (size_t end = root.find('/', 1); end != std::string::npos; end = root.find('/', end + 1)) {
       Request create{OpCode::create, root.substr(0, end), ""};
       // A server checks the permission to create before it checks whether the node exists.
       if (session_.send({{OpCode::exists, create.path}})[0].err != ErrorCode::no_node) continue;
-      if (Error error = policy_.acls ? parent_acls_.inherited_by(create.path, create.acl) : Error())
-        return error;
+      if (policy_.acls) create.acl = top.acl;
+      const bool inherits =
+          policy_.acls && (top.acl.empty() || top.is_masked || !permits_children(create.path, top.acl));
+      if (Error error = inherits ? parent_acls_.inherited_by(create.path, create.acl) : Error()) return error;
       if (policy_.acls && create.acl.empty()) {
         report_.skips.push_back({Skip::Reason::unknown_acl, create.path});
         lacks_ancestor_ = true;
@@ -567,7 +592,7 @@ class Copier {
       }
       const ErrorCode err = session_.send({create})[0].err;
       if (err != ErrorCode::ok && err != ErrorCode::node_exists) return Failure{err, create.path};
-      if (err == ErrorCode::ok && policy_.acls) report_.inherited.add(create.path);
+      if (err == ErrorCode::ok && inherits) report_.inherited.add(create.path);
     }
     return {};
   }

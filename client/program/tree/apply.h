@@ -45,7 +45,8 @@ struct Report {
 // The report does not repeat the plan's skips.
 Report apply_plan(Session& session, const Plan& plan, const Policy& policy);
 // Plans and writes `source` at Policy::root in batches, so that few values are in memory. It creates missing
-// ancestors. Requires: the source delivers each subtree in one piece.
+// ancestors, with the root's ACL if that is known and lets it create, and otherwise with their parent's.
+// Requires: the source delivers each subtree in one piece.
 Report copy_tree(Session& session, const Source& source, const Policy& policy);
 
 }  // namespace paddock::client::tree

@@ -39,6 +39,8 @@ struct Policy {
   bool repairs = false;        // without `overwrites`: a restore changes the nodes of Plan::recreated
   bool includes_held = false;  // a copy then also includes the agents' records
   int64_t now_ms = 0;          // since 1970; decides whether a TTL node is about to expire
+  // If it is not empty, a copy fails with this message instead of writing a batch that deletes a node.
+  std::string deletion_refusal = {};
 };
 
 struct Step {

@@ -70,6 +70,12 @@ bool is_world_readable(const std::string& name) {
   return false;
 }
 
+bool holds_export(const Place& place) {
+  if (place.kind == Place::Kind::directory) return holds_nodes(place.path);
+  std::error_code err;
+  return place.kind == Place::Kind::json && std::filesystem::file_size(place.path, err) > 0 && !err;
+}
+
 // Scripts only get the warning, because they may mean that znode.
 bool confirm_destination(Shell& shell, const std::string& typed, const Place& to) {
   if (to.kind != Place::Kind::here || typed.starts_with('/')) return true;
@@ -152,6 +158,13 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
       return static_cast<bool>(destination.seat().zk.exists(tree::path_in(to.path, path)));
     };
   }
+  // An export that fails before its first write leaves the empty directory that a script has made for it.
+  if (policy.deletes && from.kind == Place::Kind::directory && !holds_root(from.path) &&
+      !holds_nodes(from.path)) {
+    policy.deletion_refusal = fmt::format(
+        "{0} is empty, so mirror would delete every node below {1}. To do that, create the file {0}/.null",
+        from.path, to.path);
+  }
   PathList without_acl;
   bool has_sequential = false;
   int64_t lost_children = 0;  // that the source has had, and that the copy does not create
@@ -159,6 +172,7 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     Progress progress("copied", 0);
     return source_end.source(options)([&](tree::Node&& node) {
       if (!recursive && !node.path.empty()) return tree::Error();
+      if (!policy.deletion_refusal.empty() && holds_export(to)) return tree::failure(policy.deletion_refusal);
       if (node.state != tree::State::omitted) {
         progress.add(1);
         if (policy.acls && node.acl.empty())

@@ -1,19 +1,67 @@
 #include "client/program/shell/trees/directory_acls.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <fstream>
+
 #include "client/program/shell/input/file_bytes.h"
 #include "client/program/shell/output/json_forms.h"
 #include "client/program/shell/output/output_file.h"
+#include "client/program/shell/trees/directory_tree.h"
 #include "client/program/shell/trees/json_tree_parser.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
+namespace fs = std::filesystem;
 namespace {
 
 constexpr std::string_view kAclFormatPrefix = "paddock-acl-format ";
 constexpr std::string_view kAclFormatMark = "paddock-acl-format 2";
 
+// Any user can put a file into a sticky directory such as /tmp, and other programs use the name ".acl" too.
+bool is_export_with_acls(const fs::path& directory) {
+  std::error_code error;
+  const fs::path file = directory / DirectoryAcls::kName;
+  return fs::is_regular_file(file, error) &&
+         (fs::status(directory, error).permissions() & fs::perms::sticky_bit) == fs::perms::none &&
+         (holds_root(directory) || std::ifstream(file).peek() == '[');
+}
+
 }  // namespace
 
 Status DirectoryAcls::load() {
+  std::error_code error;
+  std::vector<fs::path> outer;
+  std::string path;
+  // A directory whose name begins with a dot is not part of the export around it.
+  for (fs::path at =
+           fs::weakly_canonical(fs::absolute(directory_, error) / "", error).append("").parent_path();
+       at.has_filename() && !at.filename().string().starts_with('.');) {
+    const std::string name = at.filename().string();
+    path.insert(0, (name.starts_with("%+") ? "" : "/") + node_name_of(name));
+    if (!is_export_with_acls(at = at.parent_path())) continue;
+    file_ = outer.emplace_back(at / kName);
+    prefix_ = path;
+  }
+  constexpr auto kOptions = fs::directory_options::skip_permission_denied;
+  for (fs::recursive_directory_iterator entry(directory_, kOptions, error), end; !error && entry != end;
+       entry.increment(error)) {
+    const std::string name = entry->path().filename().string();
+    if (name.starts_with('.')) entry.disable_recursion_pending();
+    if (name == kName && entry->path() != file_) inner_files_.push_back(entry->path());
+  }
+  Status loaded = read();
+  has_foreign_fault_ = outer.size() > (loaded ? 1 : 0);
+  if (!loaded || (outer.size() < 2 && inner_files_.empty())) return loaded;
+  return make_fault(
+      "{} is inside the export {}, which keeps its ACLs only at its top. Either may be outdated. Move "
+      "the inner directory out, or delete its {}",
+      (outer.size() > 1 ? outer : inner_files_).front().string(), file_.parent_path().string(), kName);
+}
+
+Status DirectoryAcls::read() {
   std::error_code error;
   if (std::filesystem::symlink_status(file_, error).type() == std::filesystem::file_type::not_found)
     return ok_status();
@@ -27,13 +75,31 @@ Status DirectoryAcls::load() {
     return make_fault("{} has a newer format. Use the release of paddock that wrote it", file_.string());
   format_ = mark == kAclFormatMark ? kFormat : 1;
   nodes->drain([this](tree::Node&& node) {
-    numbers_.emplace(std::move(node.path), distinct_.number_of(node.acl));
+    if (is_at_or_below(node.path, prefix_)) {
+      numbers_.emplace(node.path.substr(prefix_.size()), distinct_.number_of(node.acl));
+    } else if (is_at_or_below(prefix_, node.path) && node.acl != tree::open_acl()) {
+      is_below_protected_ = true;
+    }
     return tree::Error();
   });
   return ok_status();
 }
 
+// Exports of other parts may run at the same time, so this reads the file again under a lock.
+Status DirectoryAcls::save_part() const {
+  const int lock = ::open(file_.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  ::flock(lock, LOCK_EX);  // a file system without locks is no reason to fail
+  DirectoryAcls whole(file_.parent_path());
+  Status saved = whole.read();
+  whole.keep_only([this](const std::string& path) { return !is_at_or_below(path, prefix_); });
+  for (const auto& [path, number] : numbers_) whole.put(prefix_ + path, listed(path));
+  if (saved) saved = whole.save();
+  ::close(lock);
+  return saved;
+}
+
 Status DirectoryAcls::save() const {
+  if (!prefix_.empty()) return save_part();
   const auto entry = [this](const std::string& path) {
     Json object;
     put_text(object, "path", path);
@@ -67,7 +133,7 @@ bool DirectoryAcls::is_open_by_omission(const std::string& path) const {
     above.resize(above.rfind('/'));
     if (numbers_.contains(above)) return listed(above) != tree::open_acl();
   }
-  return false;
+  return is_below_protected_;
 }
 
 void DirectoryAcls::put(const std::string& path, const std::vector<OwnedAcl>& acl) {

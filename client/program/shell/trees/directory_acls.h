@@ -7,7 +7,9 @@
 // Earlier releases ignore "data", so they still read each exported ACL correctly. When they rewrite the file,
 // they drop the mark.
 //
-// Owner: one thread. Paths are relative to the root of the tree.
+// An export has one such file. A directory inside an export reads and updates its part of that file.
+//
+// Owner: one thread. Paths are relative to the directory.
 #pragma once
 
 #include <filesystem>
@@ -24,10 +26,15 @@ class DirectoryAcls {
  public:
   static constexpr std::string_view kName = ".acl";
 
-  explicit DirectoryAcls(const std::filesystem::path& directory) : file_(directory / kName) {}
+  explicit DirectoryAcls(const std::filesystem::path& directory)
+      : directory_(directory), file_(directory / kName) {}
 
-  // Succeeds if there is no file. A fault changes nothing.
+  // Finds the file and reads it. Succeeds if there is none. Fails if there is a second one in the directory
+  // or above it, because either may be outdated.
   Status load();
+  // After a failed load(): whether a save() of all ACLs and the removal of inner_files() repair the export.
+  bool is_replaceable() const { return !has_foreign_fault_; }
+  const std::vector<std::filesystem::path>& inner_files() const { return inner_files_; }
   bool is_loaded() const { return format_ != 0; }
   // Whether save() would change the file.
   bool is_modified() const { return is_modified_ || format_ != kFormat; }
@@ -50,7 +57,15 @@ class DirectoryAcls {
  private:
   static constexpr int kFormat = 2;
 
-  const std::filesystem::path file_;
+  Status read();
+  Status save_part() const;
+
+  const std::filesystem::path directory_;
+  std::filesystem::path file_;
+  std::string prefix_;  // the directory's path in `file_`
+  std::vector<std::filesystem::path> inner_files_;
+  bool has_foreign_fault_ = false;  // it concerns nodes outside the directory
+  bool is_below_protected_ = false;
   int format_ = 0;  // of the loaded file
   bool is_modified_ = false;
   tree::PackedNodes distinct_;                            // only for its table of ACLs

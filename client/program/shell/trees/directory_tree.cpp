@@ -1,5 +1,8 @@
 #include "client/program/shell/trees/directory_tree.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
@@ -8,6 +11,7 @@
 #include <tuple>
 
 #include "client/program/shell/input/file_bytes.h"
+#include "client/program/shell/output/output_file.h"
 #include "protocol/base/paths.h"
 #include "protocol/config/owned_files.h"
 
@@ -16,6 +20,7 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr const char* kData = ".data";
+constexpr const char* kNull = ".null";
 // Behind a piece of a name that goes on. No name holds it, for a '%' is written otherwise.
 constexpr std::string_view kGoesOn = "%+";
 constexpr size_t kLongestPiece = 250;  // usual file systems take 255
@@ -24,11 +29,30 @@ bool goes_on(const fs::path& file) {
   return file.filename().string().ends_with(kGoesOn);
 }
 
-bool write_bytes(const fs::path& file, std::string_view bytes) {
-  std::FILE* const output = owned_files::create_stream(file);
+bool write_and_close(std::FILE* output, std::string_view bytes) {
   if (output == nullptr) return false;
   const bool is_written = std::fwrite(bytes.data(), 1, bytes.size(), output) == bytes.size();
   return std::fclose(output) == 0 && is_written;
+}
+
+// A file with further hard links is replaced, because those may belong to older generations of the export.
+bool write_bytes(const fs::path& file, std::string_view bytes) {
+  struct stat old {};
+  if (::stat(file.c_str(), &old) != 0 || !S_ISREG(old.st_mode) || old.st_nlink < 2)
+    return write_and_close(owned_files::create_stream(file), bytes);
+  // This follows symbolic links, and is refused, as a write in place would be.
+  const int probe = owned_files::open(file, O_WRONLY | O_CLOEXEC);
+  if (probe < 0) return false;
+  std::error_code err;
+  const fs::path target =
+      fs::is_symlink(file, err) ? fs::read_symlink(fmt::format("/proc/self/fd/{}", probe), err) : file;
+  ::close(probe);
+  const fs::path temporary = target.parent_path() / ".data.new";
+  owned_files::remove(temporary);
+  const int output = err ? -1 : owned_files::open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (output < 0) return false;
+  copy_permissions(target, old, output);
+  return write_and_close(::fdopen(output, "w"), bytes) && owned_files::rename(temporary, target) == 0;
 }
 
 // A node without its children. Data that cannot be read is an error, because it would be taken for null.
@@ -95,6 +119,20 @@ std::string node_name_of(std::string_view file_name) {
   return name;
 }
 
+bool holds_root(const fs::path& directory) {
+  std::error_code err;
+  return fs::exists(directory / kData, err) || fs::exists(directory / kNull, err);
+}
+
+bool holds_nodes(const fs::path& directory) {
+  std::error_code err;
+  for (fs::directory_iterator entry(directory, err), end; !err && entry != end; entry.increment(err)) {
+    const std::string name = entry->path().filename().string();
+    if (!name.starts_with('.') && name != "lost+found") return true;
+  }
+  return false;
+}
+
 tree::Error DirectorySource::operator()(const tree::Take& take) {
   std::error_code err;
   if (!fs::is_directory(folder_, err)) {
@@ -148,7 +186,7 @@ tree::Error DirectorySource::read_children(const fs::path& folder, const std::st
     std::error_code ignored;
     if (!name.starts_with('.')) {
       names.push_back(name);
-    } else if (name != kData && name != DirectoryAcls::kName && is_valid_path(path + name) &&
+    } else if (name != kData && name != kNull && name != DirectoryAcls::kName && is_valid_path(path + name) &&
                !fs::exists(folder / file_name_of(name), ignored)) {
       if (tree::Error error = take({.path = path + name, .state = tree::State::omitted})) return error;
     }
@@ -189,9 +227,9 @@ bool DirectorySink::write_node(const fs::path& file, const tree::Node& node) {
     if (!node.data && fs::is_regular_file(file, err)) owned_files::remove(file);
     if (!make_folder(file)) return false;
   }
-  const fs::path data = fs::is_directory(file, err) ? file / kData : file;
-  if (node.data) return write_bytes(data, *node.data);
-  return owned_files::remove(data) == 0 || errno == ENOENT;
+  if (!fs::is_directory(file, err)) return write_bytes(file, node.bytes());
+  return write_bytes(file / (node.data ? kData : kNull), node.bytes()) &&
+         (owned_files::remove(file / (node.data ? kNull : kData)) == 0 || errno == ENOENT);
 }
 
 ExitCode DirectorySink::fail(const fs::path& file) {
@@ -227,12 +265,15 @@ ExitCode DirectorySink::begin() {
   if (!options_.overwrite && fs::exists(folder_, err) && !fs::is_empty(folder_, err))
     return shell_.fail(ExitCode::refused, fmt::format("{} already exists (--overwrite)", folder_.string()));
   // Only mirror -a replaces every entry, and so can do without the old ones.
-  if (const Status loaded = acls_.load(); !loaded && !(options_.acl && options_.delete_rest)) {
+  const Status loaded = acls_.load();
+  if (!loaded && !(options_.acl && options_.delete_rest && acls_.is_replaceable())) {
     return shell_.fail(ExitCode::refused,
-                       loaded.fault().message + ". To replace that file, export with mirror -a");
+                       fmt::format("{}. To replace the ACLs, export to {} with mirror -a",
+                                   loaded.fault().message, acls_.file().parent_path().string()));
   }
+  outdated_ = acls_.inner_files();
   records_acls_ = options_.acl || acls_.is_loaded();
-  return is_incomplete ? mark() : ExitCode::ok;
+  return is_incomplete || !outdated_.empty() ? mark() : ExitCode::ok;
 }
 
 // An outdated entry would publish the data of a node that has been protected since, so it is replaced even
@@ -252,6 +293,28 @@ ExitCode DirectorySink::keep(const fs::path& file) {
   return make_way(file) ? ExitCode::ok : fail(file);
 }
 
+// Inode numbers would not do: on FUSE, each spelling of a name may get its own.
+Status DirectorySink::claim(const fs::path& file) {
+  std::error_code err;
+  if (const fs::path above = file.parent_path() / ""; listed_.insert(above).second) {
+    for (fs::directory_iterator entry(above, err), end; !err && entry != end; entry.increment(err))
+      listed_.insert(entry->path());
+  }
+  if (!err && listed_.erase(file) == 0) {
+    return make_fault(
+        "two nodes would share {}: this file system takes that name for another one, such as one in "
+        "other letter case. Export to another file system, or to json:",
+        file.string());
+  }
+  if (!fs::is_symlink(file, err)) return ok_status();
+  const fs::path target = fs::weakly_canonical(file.parent_path() / fs::read_symlink(file, err), err);
+  const std::string inside = fs::relative(target, folder_, err).string();
+  if (link_targets_.insert(target).second && inside.starts_with('.') && inside != "." && inside != kData)
+    return ok_status();
+  return make_fault("two nodes would share {}, because {} is a link to it. Delete that link", target.string(),
+                    file.string());
+}
+
 ExitCode DirectorySink::put(const tree::Node& node) {
   const bool is_root = node.path.empty();
   if (const ExitCode code = is_root ? begin() : ExitCode::ok; code != ExitCode::ok) return code;
@@ -259,15 +322,18 @@ ExitCode DirectorySink::put(const tree::Node& node) {
   if (node.state == tree::State::omitted) return keep(file);
   std::error_code err;
   const bool is_new = !fs::exists(file, err);
+  if (const Status own = is_root || (is_new && !fs::is_symlink(file, err)) ? ok_status() : claim(file); !own)
+    return report(own);
   bool same = false;
   if (!is_new) {
     const auto before = node_at(file, SIZE_MAX);
     same = before && before->data == node.data && (!is_root || fs::is_directory(file, err));
-    if (!is_root && !IncompleteMark::check(file)) inner_marks_.push_back(file / IncompleteMark::kName);
+    if (!is_root && !IncompleteMark::check(file)) outdated_.push_back(file / IncompleteMark::kName);
   }
-  if (const ExitCode code = same ? ExitCode::ok : mark(); code != ExitCode::ok) return code;
+  const bool writes = !same || (!node.data && !fs::exists(file / kNull, err));
+  if (const ExitCode code = !writes ? ExitCode::ok : mark(); code != ExitCode::ok) return code;
   if (records_acls_) record_acl(node, is_new);
-  if ((!is_root && !make_way(file)) || (!same && !write_node(file, node))) return fail(file);
+  if ((!is_root && !make_way(file)) || (writes && !write_node(file, node))) return fail(file);
   ++(is_new ? counts_.created : same ? counts_.unchanged : counts_.changed);
   put_.insert(file);
   return ExitCode::ok;
@@ -291,8 +357,8 @@ ExitCode DirectorySink::finish() {
   ExitCode code = options_.delete_rest ? delete_rest() : ExitCode::ok;
   if (code == ExitCode::ok && records_acls_) code = save_acls();
   if (code != ExitCode::ok) return code;
-  for (const fs::path& inner : inner_marks_) {
-    if (owned_files::remove(inner) != 0) return fail(inner);
+  for (const fs::path& inner : outdated_) {
+    if (owned_files::remove(inner) != 0 && errno != ENOENT && errno != ENOTDIR) return fail(inner);
   }
   return report(mark_.clear());
 }

@@ -1,5 +1,6 @@
 // Trees as folders of files. A file is a node with the file's bytes as data; a folder is a node with
-// children, or one whose data is null; the data of a folder's node stands in its file ".data".
+// children, or one whose data is null; the data of a folder's node stands in its file ".data". Null data
+// is the absence of that file. An export then writes an empty ".null", because git keeps no empty directory.
 //
 // A '%' of a name is written %25 and a '.' at its beginning %2E: so a node's file never begins with a dot,
 // and files that do (.git, .data) are no nodes. A name too long for a file goes on in folders that end in
@@ -25,6 +26,11 @@ namespace paddock::client::shell {
 // Several, with slashes between them, for a long name.
 std::string file_name_of(std::string_view node_name);
 std::string node_name_of(std::string_view file_name);
+
+// Whether the directory has ".data" or ".null", as every export has.
+bool holds_root(const std::filesystem::path& directory);
+// Whether it has a node below its root.
+bool holds_nodes(const std::filesystem::path& directory);
 
 // A tree::Source.
 class DirectorySource {
@@ -79,6 +85,8 @@ class DirectorySink {
   bool write_node(const std::filesystem::path& file, const tree::Node& node);
   // The folders that a long name goes on in.
   bool make_way(const std::filesystem::path& file);
+  // Fails if the existing `file` may also be that of another node.
+  Status claim(const std::filesystem::path& file);
   ExitCode keep(const std::filesystem::path& file);
   ExitCode delete_rest();
   ExitCode fail(const std::filesystem::path& file);
@@ -90,7 +98,9 @@ class DirectorySink {
   DirectoryAcls acls_;
   IncompleteMark mark_;
   bool records_acls_ = false;
-  std::vector<std::filesystem::path> inner_marks_;  // of interrupted exports to subdirectories
+  std::vector<std::filesystem::path> outdated_;  // the marks and ACLs of exports to subdirectories
+  std::set<std::filesystem::path> listed_;  // "DIRECTORY/" and its entries, as the file system spells them
+  std::set<std::filesystem::path> link_targets_;
   std::set<std::filesystem::path> put_;
   std::set<std::filesystem::path> omitted_;  // by the source, so they are not deleted
   tree::Report counts_;
