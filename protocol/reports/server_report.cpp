@@ -84,6 +84,7 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.reserved_nodes = count_of(text, "Reserved nodes: ");
   report.answered = count_of(text, "Answered: ");
   report.latency_us = count_of(text, "Latency sum us: ");
+  report.resident_bytes = count_of(text, "Memory resident: ");
   report.disk_free = count_of(text, "Disk free: ");
   report.disk_size = count_of(text, "Disk size: ");
   report.disk_warning = count_of(text, "Disk warning below: ");
@@ -203,6 +204,7 @@ std::string more_of_srvr_text(const ServerReport& report) {
   add_priority_lines(report, line);
   if (report.has_keeper_writes) line("Keeper writes", *report.has_keeper_writes);
   if (report.restoring) line("Restoring", true);
+  number("Memory resident", report.resident_bytes);
   if (report.memory) {
     line("Memory used", report.memory->used_bytes);
     line("Memory limit", report.memory->limit_bytes);

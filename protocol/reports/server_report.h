@@ -114,6 +114,7 @@ struct ServerReport {
   std::optional<int64_t> disk_size;
   std::optional<int64_t> disk_warning;  // the free bytes below which that disk is close to its reserve
   std::optional<HungDisk> hung_disk;
+  std::optional<int64_t> resident_bytes;
   std::optional<Memory> memory;      // nothing: there is no limit
   bool is_dedicated_leader = false;  // it leads and accepts no clients (leaderServes=no)
   bool drained = false;

@@ -43,6 +43,11 @@ ConsoleSession::ConsoleSession(std::string_view login, Instant now) : last_asked
 }
 
 void ConsoleSession::ask(const std::vector<RequestFrame>& frames, Done done, Instant now) {
+  refresh(frames, std::move(done));
+  last_asked_ = now;
+}
+
+void ConsoleSession::refresh(const std::vector<RequestFrame>& frames, Done done) {
   PADDOCK_CHECK(!is_lost_ && !frames.empty(), "a page that is gone asks for {} things", frames.size());
   const auto group = std::make_shared<Group>(Group{{}, frames.size(), std::move(done)});
   for (const RequestFrame& frame : frames) {
@@ -50,7 +55,6 @@ void ConsoleSession::ask(const std::vector<RequestFrame>& frames, Done done, Ins
     frames_.push_back(jute::encoded(header) + frame.body);
     expected_.push_back(group);
   }
-  last_asked_ = now;
 }
 
 bool ConsoleSession::has_frame() const {

@@ -38,7 +38,7 @@ using Replies = std::vector<Reply>;
 class ConsoleSession {
  public:
   using Done = std::function<void(std::optional<Replies>)>;
-  // Between two requests of the page; then the session ends.
+  // Between two requests of the user; then the session ends.
   static constexpr int64_t kIdleMs = 300'000;
 
   // `login`: "user:password" of the scheme `digest`; empty: none.
@@ -46,6 +46,8 @@ class ConsoleSession {
 
   // Requires: !is_lost(), and at least one frame.
   void ask(const std::vector<RequestFrame>& frames, Done done, Instant now);
+  // As ask(), for a request that the page repeats by itself. It does not postpone the idle limit.
+  void refresh(const std::vector<RequestFrame>& frames, Done done);
   // For the replica, without its length. Nothing: there is none that it may have now.
   bool has_frame() const;
   std::optional<std::string> next_frame(Instant now);

@@ -179,6 +179,81 @@ Result<PageQuestion> ask_for_nodes(const http::Request& request) {
   return question;
 }
 
+// --- The children of several nodes: one step of a search
+
+// A step lists at most so many names, unless a single node has more. Other clients wait for no longer.
+constexpr int64_t kNamesPerStep = 5000;
+// A node with more children is not listed.
+constexpr int32_t kMostSearchedChildren = 500'000;
+
+int32_t children_in(const Reply& exists) {
+  const auto node = jute::decoded<client::StatResponse>(exists.body);
+  return exists.err == ErrorCode::ok && node ? node->stat.num_children : 0;
+}
+
+bool needs_listing(const Reply& exists) {
+  const int32_t children = children_in(exists);
+  return children > 0 && children <= kMostSearchedChildren;
+}
+
+// The number of leading nodes that one step covers. It is at least one.
+size_t nodes_in_step(const Replies& replies, size_t nodes) {
+  int64_t names = 0;
+  for (size_t i = 0; i < nodes; ++i) {
+    if (!needs_listing(replies[i])) continue;
+    if (names > 0 && names + children_in(replies[i]) > kNamesPerStep) return i;
+    names += children_in(replies[i]);
+  }
+  return nodes;
+}
+
+Json error_json(std::string_view name) {
+  return {{"error", std::string(name)}};
+}
+
+Json names_json(const Reply& listing) {
+  if (listing.err != ErrorCode::ok) return error_json(name_of(listing.err));
+  const auto response = jute::decoded<client::GetChildren2Response>(listing.body);
+  if (!response) return error_json("MarshallingError");
+  Json names = Json::array();
+  for (const jute::Text& name : response->children) names.push_back(name.str());
+  return names;
+}
+
+// The answer has the unsorted names, or an error, for a prefix of the paths. The page asks again for the
+// rest.
+Result<PageQuestion> ask_for_listings(const http::Request& request) {
+  bool ignored = false;
+  const auto paths = paths_in(request.body, ignored);
+  if (!paths) return paths.fault();
+  PageQuestion question;
+  for (const std::string& path : *paths) question.frames.push_back(frame_of(OpCode::exists, path));
+  question.more = [paths = *paths](Replies& replies, ConsoleSessionState&) {
+    std::vector<RequestFrame> frames;
+    if (replies.size() > paths.size()) return frames;
+    const size_t covered = nodes_in_step(replies, paths.size());
+    for (size_t i = 0; i < covered; ++i) {
+      if (needs_listing(replies[i])) frames.push_back(frame_of(OpCode::get_children2, paths[i]));
+    }
+    return frames;
+  };
+  question.answer = [nodes = paths->size()](const Replies& replies, ConsoleSessionState&) {
+    Json listings = Json::array();
+    const size_t covered = nodes_in_step(replies, nodes);
+    size_t next_listing = nodes;
+    for (size_t i = 0; i < covered; ++i) {
+      if (replies[i].err != ErrorCode::ok)
+        listings.push_back(error_json(name_of(replies[i].err)));
+      else if (needs_listing(replies[i]))
+        listings.push_back(names_json(replies[next_listing++]));
+      else
+        listings.push_back(children_in(replies[i]) > 0 ? error_json("TooManyChildren") : Json::array());
+    }
+    return answer_of({{"listings", std::move(listings)}});
+  };
+  return question;
+}
+
 // --- Instances of a service
 
 // Null if the znode is gone or may not be read.
@@ -260,6 +335,7 @@ struct Entry {
 constexpr auto kQuestions = std::to_array<Entry>({{"node", "GET", ask_for_node},
                                                   {"children", "GET", ask_for_children},
                                                   {"nodes", "POST", ask_for_nodes},
+                                                  {"listings", "POST", ask_for_listings},
                                                   {"instances", "POST", ask_for_instances},
                                                   {"history", "GET", ask_for_history},
                                                   {"sessions", "GET", ask_for_sessions},
@@ -283,7 +359,13 @@ Result<PageQuestion> question_of(const std::string& name, const http::Request& r
   if (entry == kQuestions.end()) return make_fault("unknown request");
   if (request.method != entry->method)
     return make_fault("this request requires the method {}", entry->method);
-  return entry->ask(request);
+  auto question = entry->ask(request);
+  if (question) question->is_refresh = is_refresh(request);
+  return question;
+}
+
+bool is_refresh(const http::Request& request) {
+  return request.target.parameter("refresh") == "1";
 }
 
 }  // namespace paddock::console

@@ -1,5 +1,5 @@
 // PageQuestion: what the page asks of the tree and of its clients, translated into requests of ZooKeeper's
-// protocol and back into JSON. docs/console.md lists the questions. Pure.
+// protocol and back into JSON. docs/monitoring.md#web-console lists the questions. Pure.
 #pragma once
 
 #include <functional>
@@ -23,7 +23,12 @@ struct PageQuestion {
   std::function<void(const admin::ServerView& view)> look = {};
   // Makes the answer, on the HTTP server's thread.
   std::function<http::Response(const Replies& replies, ConsoleSessionState& notebook)> answer;
+  // See is_refresh().
+  bool is_refresh = false;
 };
+
+// The page has sent the request by itself, with `refresh=1`. Such a request is no activity of the user.
+bool is_refresh(const http::Request& request);
 
 // `name`: what stands behind /console/api/. A fault says what is wrong with the request.
 Result<PageQuestion> question_of(const std::string& name, const http::Request& request);

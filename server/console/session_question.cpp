@@ -53,6 +53,13 @@ int64_t rank_of(const Connection& connection, std::string_view by) {
   return status.received;
 }
 
+// Call it before a search, which would otherwise confirm a guessed name.
+void hide_identity(Connection& connection) {
+  constexpr const char* kHidden = "(hidden)";
+  if (!connection.status.user.empty()) connection.status.user = kHidden;
+  if (connection.certificate) connection.certificate->subject = kHidden;
+}
+
 // The id counts for those who may know it.
 bool is_matched(const Connection& connection, const std::string& session, std::string_view part) {
   return part.empty() || to_lower(connection.remote).find(part) != std::string::npos ||
@@ -98,6 +105,7 @@ Result<PageQuestion> ask_for_sessions(const http::Request& request) {
                         const Replies& replies, ConsoleSessionState& notebook) {
     if (replies[0].err == ErrorCode::ok) notebook.sessions.show_ids();
     auto& connections = seen->connections;
+    if (notebook.sessions.is_restricted()) std::ranges::for_each(connections, hide_identity);
     std::erase_if(connections, [&](const Connection& connection) {
       const int64_t id = connection.status.session.value;
       return id == 0 || !is_matched(connection, notebook.sessions.name_of(id), part);

@@ -7,6 +7,7 @@
 #include <cmath>
 #include <optional>
 
+#include "protocol/base/text.h"
 #include "protocol/reports/health.h"
 #include "protocol/reports/voters.h"
 #include "server/console/json.h"
@@ -68,6 +69,23 @@ Json ports_json(const reports::PortsReport& ports) {
   return list;
 }
 
+// The configuration need not name the client ports, so the server's own list is the second source.
+Json client_port_of(const ServerReport& report, const zab::Member& member) {
+  if (const int32_t port = reports::client_address_of(member).port; port > 0) return port;
+  for (const reports::PortReport& port : report.ports.list) {
+    if (port.name == "client" || port.name == "secure_client")
+      return number_if_any(parse_number(port.address.substr(port.address.rfind(':') + 1)));
+  }
+  return nullptr;
+}
+
+void add_ports(Json& json, const ServerReport& report, const zab::Membership& membership) {
+  const auto member = membership.members.find(ServerId{report.id.value_or(0)});
+  if (member == membership.members.end() || member->second.quorum.empty()) return;
+  json["client_port"] = client_port_of(report, member->second);
+  json["quorum_port"] = member->second.quorum.front().port;
+}
+
 Json server_json(const StatusSnapshot& snapshot, size_t index,
                  const std::vector<reports::Finding>& findings) {
   const ServerReport& report = snapshot.servers[index];
@@ -77,6 +95,7 @@ Json server_json(const StatusSnapshot& snapshot, size_t index,
                {"self", id == snapshot.self},
                {"observer", snapshot.membership && snapshot.membership->is_observer(ServerId{id})},
                {"knowledge", knowledge_name(report.source)}};
+  if (snapshot.membership) add_ports(json, report, *snapshot.membership);
   if (report.source == ServerReport::Source::leader) {
     json["mode"] = report.mode;
     json["behind"] = lag_of(report, snapshot);
@@ -99,6 +118,9 @@ Json server_json(const StatusSnapshot& snapshot, size_t index,
   json["clients"] = report.connections;
   json["sessions"] = number_if_any(report.sessions);
   json["nodes"] = report.nodes;
+  json["memory_used"] =
+      report.memory ? Json(report.memory->used_bytes) : number_if_any(report.resident_bytes);
+  json["memory_limit"] = report.memory ? Json(report.memory->limit_bytes) : Json();
   json["disk_free"] = number_if_any(report.disk_free);
   json["disk_size"] = number_if_any(report.disk_size);
   json["scrub_age_ms"] = report.scrub ? number_if_any(report.scrub->age_ms) : Json();

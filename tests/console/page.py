@@ -6,6 +6,7 @@ that would like to be more than text, by the keyboard alone, on a phone, and for
 
 Ends with 77 if there is no Chromium (scripts/install-dependencies test). --pictures: leaves one of each view there.
 """
+import functools
 import json
 import re
 import subprocess
@@ -47,7 +48,14 @@ MANY = 300_000
 PHONE, DESK = 360, 1440
 
 
-class Page(AdminCase):
+@functools.cache
+def axe_source():
+    fetched = subprocess.run([Path(__file__).resolve().parents[2] / "scripts/fetch-peer", "axe-core", AXE], stdout=subprocess.PIPE,
+                             text=True, check=False)
+    return None if fetched.returncode == 77 else next(Path(fetched.stdout.strip()).rglob("axe.min.js")).read_text()
+
+
+class BrowserCase(AdminCase):
     @classmethod
     def setUpClass(cls):
         cls.profile = cases.options.directory.resolve() / "profile"
@@ -110,6 +118,17 @@ class Page(AdminCase):
             cases.options.pictures.mkdir(parents=True, exist_ok=True)
             self.browser.save_screenshot(str(cases.options.pictures / f"{name}.png"))
 
+    def axe_findings(self):
+        """All violations that axe-core finds in the page as it is."""
+        if (source := axe_source()) is None:
+            self.skipTest("axe-core cannot be fetched")
+        # By the debugger: the page's own policy would not let it in.
+        self.browser.execute_cdp_cmd("Runtime.evaluate", {"expression": source})
+        found = self.browser.execute_async_script("axe.run().then(arguments[0])")
+        return [(one["id"], [node["html"] for node in one["nodes"]]) for one in found["violations"]]
+
+
+class Page(BrowserCase):
     def test_the_ports_of_the_server_are_listed(self):
         server = self.start({"paddock.etcd.port": free_port()})
         self.open()
@@ -189,7 +208,7 @@ class Page(AdminCase):
         self.assertEqual(len(self.browser.find_elements(By.CSS_SELECTOR, ".children li")), 100)
         self.click("Last")
         self.wait_text("item-0000299999")
-        self.browser.find_element(By.CSS_SELECTOR, "input[type=search]").send_keys("0123456", Keys.ENTER)
+        self.browser.find_element(By.CSS_SELECTOR, ".details input[type=search]").send_keys("0123456", Keys.ENTER)
         self.wait_text("1 of 300,000 children")
         self.click("item-0000123456")
         self.wait_text("Empty.")
@@ -389,7 +408,8 @@ class Page(AdminCase):
             self.assertEqual(self.wait_queue(path), ["holder: ann", "holder: bob", "next: eve"], path)
         self.open("#/locks")
         self.wait_text("2 found")
-        self.assertEqual(self.text("tbody").split(), ["/curator", "semaphore", "3", "/kazoo", "semaphore", "3"])
+        without_ages = re.sub(r"\d+\u202fs", "", self.text("tbody"))
+        self.assertEqual(without_ages.split(), [word for path in ("/curator", "/kazoo") for word in (path, "semaphore", "ann", "bob", "1")])
 
     def test_services_are_listed_with_their_health(self):
         client = self.client(self.start())
@@ -605,11 +625,12 @@ class Page(AdminCase):
         client.set("/app", b"one")
         client.set("/app", b"two")
         member = client.create("/group/a__party__", b"member", ephemeral=True, makepath=True)
+        client.Lock("/locks/printer", "worker").acquire()
         client.create("/services/web/1", instance("web", 1, enabled=False), makepath=True)
         return {"health": "", "tree": "#/tree/app", "json": "#/tree/app/" + "long-name-" * 12, "stat": "#/tree/app?show=stat",
                 "history": "#/tree/app?show=history", "group": f"#/tree{member.rsplit('/', 1)[0]}", "sessions": "#/sessions",
                 "events": "#/events", "load": "#/load", "locks": "#/locks", "services": "#/services", "service": "#/services?name=web",
-                "etcd": "#/etcd"}
+                "etcd": "#/etcd", "lock": "#/tree/locks/printer"}
 
     def open_settled(self, fragment):
         self.open(fragment)
@@ -625,29 +646,24 @@ class Page(AdminCase):
                 self.assertLessEqual(self.browser.execute_script("return document.documentElement.scrollWidth"), PHONE)
 
     def test_nobody_is_shut_out(self):
-        """axe-core finds nothing serious, in the light and in the dark."""
-        fetched = subprocess.run([Path(__file__).resolve().parents[2] / "scripts/fetch-peer", "axe-core", AXE], stdout=subprocess.PIPE,
-                                 text=True, check=False)
-        if fetched.returncode == 77:
-            self.skipTest("axe-core cannot be fetched")
-        axe = next(Path(fetched.stdout.strip()).rglob("axe.min.js")).read_text()
+        """axe-core finds nothing: in the light, in the dark, and on a phone."""
         for name, fragment in self.views().items():
-            for scheme in ("light", "dark"):
-                with self.subTest(name, scheme=scheme):
+            self.open_settled(fragment)
+            for scheme, width in (("light", DESK), ("dark", DESK), ("light", PHONE)):
+                with self.subTest(name, scheme=scheme, width=width):
                     self.scheme(scheme)
-                    self.open_settled(fragment)
-                    self.picture(f"{name}-{scheme}")
-                    # By the debugger: the page's own policy would not let it in.
-                    self.browser.execute_cdp_cmd("Runtime.evaluate", {"expression": axe})
-                    found = self.browser.execute_async_script("axe.run().then(arguments[0])")
-                    serious = [(one["id"], [node["html"] for node in one["nodes"]]) for one in found["violations"]
-                               if one["impact"] in ("serious", "critical")]
-                    self.assertEqual(serious, [])
+                    self.resize(width)
+                    self.picture(f"{name}-{scheme}-{width}")
+                    self.assertEqual(self.axe_findings(), [])
 
 
-if __name__ == "__main__":
+def main():
     cases.parse(("--pictures", {"type": Path}))
     if reason := why_skipped():
         print(f"skipped: {reason} (scripts/install-dependencies test)")
         sys.exit(77)
     cases.run()
+
+
+if __name__ == "__main__":
+    main()

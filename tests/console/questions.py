@@ -79,6 +79,8 @@ class Questions(AdminCase):
         self.assertEqual(sorted(server["mode"] for server in told["servers"]), ["follower", "follower", "leader"])
         for server in told["servers"]:
             self.assertGreater(server["disk_size"], 0)
+            self.assertGreater(server["memory_used"], 0)
+            self.assertEqual(server["client_port"], ensemble[server["id"]].port)
         ensemble.kill(leader)
         other = next(number for number in ports if number != leader)
         picture(other, "warning", "1 of 3 servers is missing")
@@ -134,6 +136,29 @@ class Questions(AdminCase):
         client.create("/many/A")
         self.assertEqual(visitor.send("children", path="/many", count=1)["names"], ["A"])
         self.assertEqual(visitor.send("children", path="/none")["error"], "NoNode")
+
+    def test_a_refresh_closes_no_other_session_to_log_in(self):
+        self.start()
+        visitors = [Visitor(self.port) for _ in range(16)]
+
+        def log_in(**query):
+            return visitors[0].send("login", {"login": ""}, token="login", **query).get("error")
+
+        # The first session becomes idle enough to give way although it refreshes all the time.
+        def gives_way():
+            self.assertEqual(log_in(refresh=1), "Busy")
+            self.assertIn("stat", visitors[0].send("node", path="/", refresh=1))
+            return log_in() is None
+        self.wait_for("an idle session gives way to a user", gives_way, 60)
+        self.assertEqual(visitors[0].send("node", path="/", refresh=1)["error"], "LoggedOut")
+
+    def test_a_remote_visitor_sees_no_user_names_of_sessions(self):
+        client = self.client(self.start())
+        client.add_auth("digest", "eve:pw")
+        client.create("/secret", acl=[make_digest_acl("eve", "pw", all=True)])
+        remote = Visitor(self.port, headers={"X-Forwarded-For": "192.0.2.1"})
+        self.assertEqual({one["user"] for one in remote.send("sessions")["sessions"]}, {"(hidden)"})
+        self.assertEqual(remote.send("sessions", match="eve")["matched"], 0)
 
     def test_acls_hold(self):
         client = self.client(self.start())

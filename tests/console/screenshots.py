@@ -19,7 +19,7 @@ BOTTOM = "return Math.ceil(Math.max(...[...document.querySelectorAll(arguments[0
 SCREENSHOTS = [
     ("console.png", "health", ["All 3 servers are healthy", "p99"], "footer"),
     ("console-load.png", "load", ["Rate limits on this server", "digest:shop"], ".pairs"),
-    ("console-lock.png", f"tree{CONTENDED_LOCK}", ["report-3", "3 children"], "main > *")]
+    ("console-lock.png", f"tree{CONTENDED_LOCK}", ["report-3", "3 children"], ".details")]
 
 
 def take_screenshots(programs: Path, profile: Path, output: Path) -> None:
@@ -27,7 +27,8 @@ def take_screenshots(programs: Path, profile: Path, output: Path) -> None:
     from selenium.webdriver.support.ui import WebDriverWait
 
     with open_browser(profile) as browser:
-        browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {"width": WIDTH, "height": 1600, "deviceScaleFactor": 1, "mobile": False})
+        def resize(height: int) -> None:
+            browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {"width": WIDTH, "height": height, "deviceScaleFactor": 1, "mobile": False})
 
         def show(view: str, texts: list[str]) -> None:
             browser.get("about:blank")
@@ -39,15 +40,17 @@ def take_screenshots(programs: Path, profile: Path, output: Path) -> None:
             if view == "load":
                 subprocess.run([programs / "paddock", "-s", "zk1:2181", "limit", "add", "/jobs", "--requests", "2", "--for", "600"], check=True)
                 time.sleep(20)  # lets the limit delay some requests
+            resize(1600)
             show(view, texts)
-            clip = {"x": 0, "y": 0, "width": WIDTH, "height": browser.execute_script(BOTTOM, last), "scale": 1}
-            (output / name).write_bytes(base64.b64decode(browser.execute_cdp_cmd("Page.captureScreenshot", {"clip": clip})["data"]))
+            # The explorer is as high as the window, so the window gets the image's height.
+            resize(browser.execute_script(BOTTOM, last))
+            (output / name).write_bytes(base64.b64decode(browser.execute_cdp_cmd("Page.captureScreenshot", {})["data"]))
             subprocess.run(["pngquant", "--nofs", "--strip", "--force", "--ext", ".png", output / name], check=True)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/screenshots", description="Retakes the manual's screenshots of the web console.")
-    parser.add_argument("--minutes", type=float, default=60, help="how long the load runs first; the charts show an hour (default: 60)")
+    parser.add_argument("--minutes", type=float, default=60, help="how long the load runs first; the charts show up to an hour (default: 60)")
     parser.add_argument("--output", type=Path, default=TOP / "docs/images", metavar="DIRECTORY", help="default: docs/images")
     options = parser.parse_args()
     if subprocess.check_output(["ip", "-o", "address"]):  # a new network namespace has none

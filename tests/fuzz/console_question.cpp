@@ -36,7 +36,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   http::Request request;
   request.method = "POST";
   request.body = fuzz::text_of(data, size);
-  for (const char* name : {"change", "nodes", "instances"}) {
+  for (const char* name : {"change", "nodes", "listings", "instances"}) {
     const auto question = console::question_of(name, request);
     if (!question) continue;
     PADDOCK_CHECK(!question->frames.empty(), "a question asks for nothing");

@@ -14,17 +14,28 @@ def own_findings(picture):
     return [reason for reason in picture["reasons"] if reason["what"] not in HOST_FINDINGS]
 
 
+def create_all(client, paths):
+    """Creates many nodes, in this order, through a client of kazoo."""
+    for first in range(0, len(paths), 1000):
+        transaction = client.transaction()
+        for path in paths[first:first + 1000]:
+            transaction.create(path)
+        if (created := transaction.commit()) != paths[first:first + 1000]:
+            raise AssertionError(f"the nodes were not created: {created[:3]}")
+
+
 class Visitor:
     """`login`: "user:password"; empty: nobody."""
 
-    def __init__(self, port, login=""):
+    def __init__(self, port, login="", headers=None):
         self.port = port
+        self.headers = headers or {}
         self.account = self.send("login", {"login": login}, token="login")
         self.token = self.account.get("token")
 
     def send(self, name, body=None, token=None, **query):
         path = f"/console/api/{name}" + (f"?{urlencode(query)}" if query else "")
-        headers = {"X-Paddock-Console": token or self.token, "Host": f"127.0.0.1:{self.port}"}
+        headers = {"X-Paddock-Console": token or self.token, "Host": f"127.0.0.1:{self.port}", **self.headers}
         if body is None:
             return ask(self.port, path, headers=headers).json()
         return ask(self.port, path, "POST", json.dumps(body), headers).json()

@@ -143,9 +143,10 @@ void Console::log_in(const http::Request& request, const http::Reply& reply) {
   const console::Json asked = console::Json::parse(request.body, nullptr, false);
   const auto given = asked.is_object() ? asked.find("login") : asked.end();
   const bool is_given = asked.is_object() && given != asked.end() && given->is_string();
-  boost::asio::post(loop_, [this, login = is_given ? given->get<std::string>() : std::string(),
-                            address = request.address, is_local = request.is_local,
-                            reply] { sessions_.enter(login, address, is_local, view_, reply); });
+  boost::asio::post(
+      loop_, [this, login = is_given ? given->get<std::string>() : std::string(), address = request.address,
+              is_local = request.is_local, is_refresh = console::is_refresh(request),
+              reply] { sessions_.enter(login, address, is_local, is_refresh, view_, reply); });
 }
 
 // --- Once a second

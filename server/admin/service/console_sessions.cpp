@@ -71,9 +71,10 @@ bool ConsoleSessions::make_room(Now now) {
 }
 
 void ConsoleSessions::enter(const std::string& login, const std::string& address, bool is_local,
-                            const admin::ServerView& view, const http::Reply& reply) {
+                            bool is_refresh, const admin::ServerView& view, const http::Reply& reply) {
   const Now now = paddock::now();
-  if (!make_room(now)) return reply(answer_with(503, "Busy", "too many users are logged in to the console"));
+  const bool has_room = is_refresh ? clients_.size() < kMost : make_room(now);
+  if (!has_room) return reply(answer_with(503, "Busy", "too many users are logged in to the console"));
   const ConnectionId id{kFirstPageClient + ++last_};
   auto client =
       std::make_unique<Client>(Client{id, make_token(), console::ConsoleSession(login, now.monotonic)});
@@ -115,7 +116,10 @@ void ConsoleSessions::go_on(Client& client, const std::shared_ptr<Errand>& erran
     if (question.look) question.look(errand->view);
     errand->reply([errand] { return errand->question->answer(errand->replies, *errand->notebook); });
   };
-  client.visit.ask(frames, on_replies, now().monotonic);
+  if (errand->question->is_refresh)
+    client.visit.refresh(frames, on_replies);
+  else
+    client.visit.ask(frames, on_replies, now().monotonic);
   resume();
 }
 

@@ -1,5 +1,5 @@
 // ConsoleSessions: the users of the web console, as ZooKeeper clients that have no socket. A session
-// lasts from the login until five minutes after its last request.
+// lasts from the login until five minutes after its last request that was no refresh.
 //
 // Owner: AdminService. Threads: the loop thread.
 //
@@ -33,7 +33,8 @@ class ConsoleSessions {
   ~ConsoleSessions();
 
   // `login`: "user:password", or empty. The answer names the token of all further questions.
-  void enter(const std::string& login, const std::string& address, bool is_local,
+  // A refresh closes no other session to make room, or pages would close each other's in turn.
+  void enter(const std::string& login, const std::string& address, bool is_local, bool is_refresh,
              const admin::ServerView& view, const http::Reply& reply);
   void ask(const std::string& token, const std::shared_ptr<const console::PageQuestion>& question,
            const admin::ServerView& view, const http::Reply& reply);

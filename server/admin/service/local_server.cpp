@@ -15,6 +15,7 @@
 #include "server/net/address_watch.h"
 #include "server/net/tls/certificate_registry.h"
 #include "server/system/clock.h"
+#include "server/system/process.h"
 #include "server/system/version.h"
 #include "server/zookeeper/operators/operator_rights.h"
 
@@ -135,6 +136,7 @@ reports::ServerReport LocalServer::report() const {
     if (!report.unsupported_restrictions.empty()) report.unsupported_restrictions += ", ";
     report.unsupported_restrictions += restriction.substr(0, restriction.find(' '));
   }
+  report.resident_bytes = resident_bytes();
   if (const DiskMonitor::Volume disk = parts_.disks.fullest(); disk.bytes > 0) {
     report.disk_free = disk.free_bytes;
     report.disk_size = disk.bytes;

@@ -1,5 +1,6 @@
 // Questions to the server, with the login of this page. Name and password are in its memory only: who reloads
 // the page logs in again.
+import {isIdle, takeActivity, visible} from './activity.js';
 
 let login = '';       // "user:password"; empty: nobody
 let account = null;   // as the server answered the login; null: none is under way or done
@@ -24,20 +25,33 @@ const EXPLAINED = {
   InvalidACL: 'The ACL is invalid.',
   BadArguments: 'The path or the value is invalid.',
   MarshallingError: 'The response is too large for the console.',
+  NoAnswer: 'This server does not respond.',
+  Idle: 'The session has ended after five idle minutes.',
 };
+const TRANSIENT = new Set(['NoAnswer', 'ConnectionLoss', 'LoggedOut', 'Busy', 'Idle', 'SessionExpired', 'SessionMoved', 'RequestTimeout', 'ThrottledOp']);
+// The server has answered the request with a refusal, so earlier content must not stay on the screen.
+export const isFinal = (error) => error instanceof Refusal && !TRANSIENT.has(error.name);
 
-async function send(name, {query, body, token}) {
-  const words = new URLSearchParams(query ?? {}).toString();
-  const response = await fetch(`console/api/${name}${words && '?' + words}`, {
+// A refresh that hangs would hold up the next one.
+const REFRESH_TIMEOUT_MS = 60000;
+
+// Returns the parsed response, whatever its status.
+export async function fetchJson(url, options) {
+  const response = await fetch(url, {cache: 'no-store', ...options}).catch(() => { throw new Refusal('NoAnswer'); });
+  return response.json().catch(() => { throw new Refusal('NoAnswer', !response.ok && `The server answered ${response.status}.`); });
+}
+
+async function send(name, {query, body, token, isRefresh}) {
+  const words = new URLSearchParams({...query, ...(isRefresh && {refresh: 1})}).toString();
+  const answer = await fetchJson(`console/api/${name}${words && '?' + words}`, {
     method: body === undefined ? 'GET' : 'POST', headers: {'X-Paddock-Console': token},
-    body: body === undefined ? undefined : JSON.stringify(body), cache: 'no-store'});
-  const answer = await response.json().catch(() => ({error: 'NoAnswer', text: `The server answered ${response.status}.`}));
+    body: body === undefined ? undefined : JSON.stringify(body), signal: isRefresh ? AbortSignal.timeout(REFRESH_TIMEOUT_MS) : undefined});
   if (answer.error) throw new Refusal(answer.error, answer.text);
   return answer;
 }
 
-function enter() {
-  account ??= send('login', {body: {login}, token: 'login'}).then((answer) => {
+function enter(isRefresh) {
+  account ??= send('login', {body: {login}, token: 'login', isRefresh}).then((answer) => {
     listeners.forEach((listener) => listener(answer));
     return answer;
   }).catch((refusal) => {
@@ -48,16 +62,25 @@ function enter() {
 }
 
 // query: of a GET; body: makes it a POST. A session that has ended is followed by a new one.
-export async function ask(name, {query, body} = {}) {
-  const {token} = await enter();
+export async function ask(name, {query, body, isRefresh} = {}) {
+  const used = enter(isRefresh), {token} = await used;
   try {
-    return await send(name, {query, body, token});
+    return await send(name, {query, body, token, isRefresh});
   } catch (refusal) {
     const hasEnded = refusal.name === 'LoggedOut' || (refusal.name === 'ConnectionLoss' && body?.do === undefined);
     if (!hasEnded) throw refusal;
-    account = null;
-    return send(name, {query, body, token: (await enter()).token});
+    // Requests that fail together share the new session.
+    if (account === used) account = null;
+    return send(name, {query, body, token: (await enter(isRefresh)).token, isRefresh});
   }
+}
+
+// As ask(), for a read that a view repeats. It waits while the tab is hidden, and postpones the session's idle limit only if the
+// user has done something since the last one.
+export async function poll(name, request) {
+  await visible();
+  if (isIdle()) throw new Refusal('Idle');
+  return ask(name, {...request, isRefresh: !takeActivity()});
 }
 
 export async function logIn(user, password) {

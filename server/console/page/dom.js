@@ -2,20 +2,69 @@
 
 const SVG = 'http://www.w3.org/2000/svg';
 
+const handlers = new WeakMap();  // element: {type: function}
+const dispatch = (event) => handlers.get(event.currentTarget)[event.type]?.(event);
+
+function setHandlers(element, given) {
+  handlers.set(element, given);
+  for (const type of Object.keys(given)) element.addEventListener(type, dispatch);
+}
+
+const present = (children) => children.flat(Infinity).filter((child) => child !== null && child !== undefined && child !== false);
+
 function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes ?? {})) {
     if (value === undefined || value === null || value === false) continue;
-    if (name.startsWith('on')) element.addEventListener(name.slice(2), value);
+    if (name.startsWith('on')) setHandlers(element, {...handlers.get(element), [name.slice(2)]: value});
     else if (name === 'value' && 'value' in element) element.value = value;
     else element.setAttribute(name, value === true ? '' : value);
   }
-  element.append(...children.flat(Infinity).filter((child) => child !== null && child !== undefined && child !== false));
+  element.append(...present(children));
   return element;
 }
 
 // h('a', {href: '#/'}, 'text', [more]): null and false are left out.
 export const h = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
 export const s = (tag, attributes, ...children) => fill(document.createElementNS(SVG, tag), attributes, children);
+
+const identityOf = (node) => `${node.nodeName} ${node.dataset?.key ?? node.className}`;
+
+function update(node, model) {
+  if (node.nodeType === Node.TEXT_NODE) {
+    if (node.data !== model.data) node.data = model.data;
+    return;
+  }
+  for (const name of node.getAttributeNames()) if (!model.hasAttribute(name)) node.removeAttribute(name);
+  for (const {name, value} of model.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
+  if (handlers.has(node) || handlers.has(model)) setHandlers(node, handlers.get(model) ?? {});
+  patch(node, [...model.childNodes]);
+}
+
+// Moving a node would drop the focus or the selection in it.
+const isInUse = (node) => node.contains(document.activeElement) || node.contains(getSelection().anchorNode);
+
+// Like replaceChildren(), but elements that are there already stay, with their focus, selection, scroll position and typed text.
+// They are matched by tag and `data-key`, or else by tag, class and order. The new elements may therefore never reach the page: a
+// handler must use its event's target, not an element that was created with it.
+export function patch(parent, ...children) {
+  const old = new Map();
+  for (const node of parent.childNodes) {
+    const identity = identityOf(node);
+    if (!old.get(identity)?.push(node)) old.set(identity, [node]);
+  }
+  const nodes = present(children).map((child) => {
+    const model = child instanceof Node ? child : new Text(child), node = old.get(identityOf(model))?.shift();
+    if (node) update(node, model);
+    return node ?? model;
+  });
+  for (const unused of old.values()) unused.forEach((node) => node.remove());
+  let next = parent.firstChild;
+  for (const node of nodes) {
+    const isAhead = () => node.parentNode === parent && next?.compareDocumentPosition(node) & Node.DOCUMENT_POSITION_FOLLOWING;
+    if (node === next || (isAhead() && isInUse(node))) next = node.nextSibling;
+    else parent.insertBefore(node, next);
+  }
+}
 
 // Characters that are not seen, or that turn the order of others around, are written out.
 const HIDDEN = /([\u0000-\u001f\u007f-\u009f\u00ad\u061c\u180e\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff])/u;
@@ -29,16 +78,14 @@ export function shown(text, lines = false) {
   return h('bdi', null, parts);
 }
 
-const EVERY_MS = 5000;
-// Has `look` bring a part of a view up to date, now and then, for as long as the page shows that part.
-export function refresh(part, look, fail) {
-  look().catch((error) => part.isConnected && fail(error)).finally(() => setTimeout(() => part.isConnected && refresh(part, look, fail), EVERY_MS));
-}
+// A value with a remark below it, if there is one.
+export const stacked = (value, remark) => h('div', null, value, remark ? h('span', {class: 'more below'}, remark) : null);
 
 export const complaint = (error) => h('p', {class: 'problem', role: 'alert'}, shown(error.message));
 
 const whole = new Intl.NumberFormat('en', {maximumFractionDigits: 0});
 export const count = (value) => (value === null || value === undefined ? '–' : whole.format(value));
+export const counted = (value, one, many = one + 's') => `${count(value)} ${value === 1 ? one : many}`;
 export function decimal(value, unit = '') {
   if (value === null || value === undefined) return '–';
   const digits = value === 0 || value >= 100 ? 0 : value >= 10 ? 1 : 2;
@@ -87,8 +134,7 @@ export const setServer = (words) => { server = words; };
 // The line that does the same as a view, in a shell.
 export function command(...words) {
   const text = ['paddock', ...server, ...words].map(quoted).join(' ');
-  const told = h('span', {role: 'status'});
-  const copy = async () => {
+  const copy = async ({currentTarget: {previousSibling: code, nextSibling: told}}) => {
     try {
       await navigator.clipboard.writeText(text);
       told.textContent = 'copied';
@@ -97,12 +143,12 @@ export function command(...words) {
       told.textContent = 'selected';
     }
   };
-  const code = h('code', null, shown(text));
-  return h('p', {class: 'command'}, h('span', {class: 'label'}, 'In a shell'), code,
-           h('button', {type: 'button', class: 'quiet', onclick: copy, 'aria-label': 'Copy the command'}, 'Copy'), told);
+  return h('p', {class: 'command'}, h('span', {class: 'label'}, 'In a shell'), h('code', null, shown(text)),
+           h('button', {type: 'button', class: 'quiet', onclick: copy, 'aria-label': 'Copy the command'}, 'Copy'), h('span', {role: 'status'}));
 }
 
 // rows: arrays of cells; columns: {name, number: true for figures}. On a phone each row becomes a list.
+// A row may be {cells, mark, key}. patch() follows it by its key, which by default is the text of its first cell.
 export function table(caption, columns, rows, attributes) {
   const cell = (content, at) => {
     const column = columns[at];
@@ -113,6 +159,8 @@ export function table(caption, columns, rows, attributes) {
   return h('table', {role: 'table', ...attributes}, h('caption', null, caption),
     h('thead', {role: 'rowgroup'}, h('tr', {role: 'row'}, columns.map((column) =>
       h('th', {scope: 'col', role: 'columnheader', class: column.number && 'number'}, column.name)))),
-    h('tbody', {role: 'rowgroup'}, rows.map((row) =>
-      h('tr', {role: 'row', class: row.mark}, (row.cells ?? row).map(cell)))));
+    h('tbody', {role: 'rowgroup'}, rows.map((row) => {
+      const cells = (row.cells ?? row).map(cell);
+      return h('tr', {role: 'row', class: row.mark, 'data-key': row.key ?? cells[0].textContent}, cells);
+    })));
 }

@@ -1,8 +1,9 @@
 // The etcd keyspace: its size, what fills it, and the calls of this server's etcd clients.
-import {authorization} from './api.js';
-import {bytes, complaint, count, decimal, h, shown, table} from './dom.js';
+import {authorization, fetchJson} from './api.js';
+import {bytes, complaint, count, decimal, h, patch, shown, table} from './dom.js';
 import {findings} from './health.js';
 import {listen} from './live.js';
+import {refresh} from './refresh.js';
 
 const EVERY_MS = 2000;
 const SAMPLES = 6;  // rates cover ten seconds
@@ -40,7 +41,7 @@ function figures(samples) {
   const keyspace = !now.ready ? figure('Keyspace', '–', 'not loaded') : [
     figure('Revision', revision(now.revision), now.compact_revision > 0 ? `compacted to ${revision(now.compact_revision)}` : 'never compacted'),
     size(now), figure('Keys', count(now.keys)), figure('Leases', count(now.leases))];
-  return h('dl', {class: 'figures'}, keyspace,
+  return h('dl', {class: 'figures card'}, keyspace,
     figure('Watchers', count(now.watchers), now.slow_watchers > 0 ? `on this server, ${count(now.slow_watchers)} slow` : 'on this server'),
     figure('Requests/s', decimal(rate(samples, totalCalls)), 'on this server'),
     figure('Watch events/s', decimal(rate(samples, (sample) => sample.events)), 'on this server'));
@@ -70,33 +71,18 @@ function calls(samples) {
 }
 
 export function etcd(view) {
-  const head = h('div', {'aria-live': 'polite'}), problem = h('div'), body = h('div', null, h('p', {class: 'soft'}, '…'));
-  view.replaceChildren(h('h1', null, 'etcd'), head, problem, body);
+  const head = h('div', {'aria-live': 'polite'}), body = h('div', null, h('p', {class: 'soft'}, '…'));
+  view.replaceChildren(h('h1', null, 'etcd'), head, body);
 
   let samples = [];
   async function look() {
-    const response = await fetch('console/etcd', {cache: 'no-store', headers: {Authorization: authorization()}});
-    if (!response.ok) throw new Error(`The server answered ${response.status}.`);
-    const now = await response.json(), last = samples.at(-1);
+    const now = await fetchJson('console/etcd', {headers: {Authorization: authorization()}}), last = samples.at(-1);
     // A restart resets the counters.
     const continues = last && totalCalls(now) >= totalCalls(last) && now.events >= last.events && now.at - last.at < SAMPLES * EVERY_MS;
     samples = [...(continues ? samples : []), now].slice(-SAMPLES);
-    body.className = '';
-    problem.replaceChildren();
-    // Text that is about to be copied stays.
-    if (!getSelection().isCollapsed && body.contains(getSelection().anchorNode)) return;
-    body.replaceChildren(figures(samples), h('div', {class: 'pairs'}, h('section', null, prefixes(now)), h('section', null, calls(samples))));
+    patch(body, figures(samples), h('div', {class: 'pairs'}, [prefixes(now), calls(samples)].map((content) => h('section', {class: 'card'}, content))));
   }
-  function fail(error) {
-    body.className = 'stale';
-    if (!problem.firstChild) problem.append(complaint(error));
-  }
-  async function poll() {
-    if (!body.isConnected) return;
-    if (!document.hidden) await look().catch(fail);
-    setTimeout(poll, EVERY_MS);
-  }
-  poll();
+  refresh(body, look, (error) => patch(body, complaint(error)), EVERY_MS);
 
   let said = '[]';
   return listen(({picture}) => {

@@ -1,6 +1,8 @@
 // The recent events of all servers of the ensemble, as a table that can be filtered.
-import {complaint, count, h, moment, refresh, shown, table} from './dom.js';
+import {Refusal} from './api.js';
+import {complaint, count, h, moment, patch, shown, table} from './dom.js';
 import {get, reporters} from './load.js';
+import {refresh} from './refresh.js';
 import {link} from './route.js';
 
 const MAX_EVENTS = 500;
@@ -28,16 +30,17 @@ export function events(view, route) {
     const rows = answer.events.filter((one) => (!level || one.level in MARKS) && (!kind || one.kind === kind) &&
       (!server || String(one.server) === server) && `${one.text} ${one.event}`.toLowerCase().includes(match.toLowerCase()));
     const cells = (one) => [moment(one.time_ms), count(one.server), shown(one.level), shown(one.kind), shown(one.text), h('span', {class: 'mono soft'}, shown(one.event))];
-    body.replaceChildren(...[reporters(answer), rows.length === 0 ? h('p', {class: 'soft'}, 'No event matches.')
+    patch(body, reporters(answer), rows.length === 0 ? h('p', {class: 'soft'}, 'No event matches.')
       : table(`${count(rows.length)} of the last ${count(answer.events.length)} events`, COLUMNS,
-        rows.map((one) => ({mark: MARKS[one.level], cells: cells(one)})), {class: 'list events'})].filter(Boolean));
+        rows.map((one) => ({key: `${one.server} ${one.number} ${one.time_ms}`, mark: MARKS[one.level], cells: cells(one)})), {class: 'list card events'}));
     // The link keeps the filter, and the view is not built again.
-    history.replaceState(null, '', link('events', '', {match, level, kind, server}));
+    const target = link('events', '', {match, level, kind, server});
+    if (target !== location.hash) history.replaceState(null, '', target);
   }
 
   async function look() {
     const reply = await get('events', {servers: 'all', count: MAX_EVENTS});
-    if (reply.error) throw new Error(reply.error);
+    if (reply.error) throw new Refusal('Refused', reply.error);
     if (!body.isConnected) return;
     answer = reply;
     for (const id of (answer.servers ?? []).map(String)) {
@@ -47,5 +50,5 @@ export function events(view, route) {
   }
 
   view.replaceChildren(h('h1', null, 'Events'), h('p', {class: 'fields', oninput: draw}, Object.values(controls)), body);
-  refresh(body, look, (error) => body.replaceChildren(complaint(error)));
+  refresh(body, look, (error) => patch(body, complaint(error)));
 }

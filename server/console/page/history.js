@@ -1,9 +1,13 @@
 // The changes of a node, the newest first, and what it would mean to go back.
-import {ask} from './api.js';
+import {poll} from './api.js';
 import {change} from './change.js';
 import {difference, fromBase64} from './data.js';
 import {age, command, h, moment, shown} from './dom.js';
+import {cached, dataVersion} from './nodes.js';
 import {link} from './route.js';
+
+// A query reads the history's files. Between changes of the node, only a purge or a late record alters the answer.
+const UNCHANGED_MS = 10000;
 
 function kindOf({before, after}) {
   if (!before) return 'created';
@@ -40,7 +44,7 @@ function entry(one, node, path, again) {
   // Where the data is long the page has its beginning alone.
   const back = one.before && !isCut && !isPurged && kind !== 'ACL set' && (lockNotice(one.before, node) || h('button', {type: 'button', class: 'quiet',
     onclick: () => change(node ? 'back' : 'revive', path, {...node, target: one.before}, again)}, 'Undo this change …'));
-  return h('li', null, h('p', null, h('strong', null, kind), ' ', moment(one.time), ' by ', author.flatMap((part) => [part, ' ']),
+  return h('li', {'data-key': one.zxid}, h('p', null, h('strong', null, kind), ' ', moment(one.time), ' by ', author.flatMap((part) => [part, ' ']),
     h('span', {class: 'more mono'}, one.zxid)), shownDifference, isCut && h('p', {class: 'soft'}, 'The value is long, so only its beginning is compared.'), back);
 }
 
@@ -55,7 +59,8 @@ export const etcdNotice = (path) => [
 // `node`: as it is now; null: it is gone.
 export async function history(node, path, query, again) {
   if (isEtcdPath(path)) return etcdNotice(path);
-  const answer = await ask('history', {query: {path, count: 30, ...(query.before && {before: query.before})}});
+  const answer = await cached(['history', path, query.before], [node && dataVersion(node.stat), Math.floor(Date.now() / UNCHANGED_MS)],
+    () => poll('history', {query: {path, count: 30, ...(query.before && {before: query.before})}}));
   if (!answer.kept) return h('p', null, 'This server keeps no change history (paddock.history.hours is 0).');
   const {changes} = answer;
   const oldest = changes.at(-1)?.zxid;

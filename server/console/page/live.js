@@ -34,7 +34,7 @@ function open() {
 }
 
 export function start() {
-  open();
+  if (!document.hidden) open();
   setInterval(() => {
     if (document.hidden || Date.now() - heardAt < SILENCE_MS) return;
     state.silentSince ??= heardAt;
@@ -43,7 +43,7 @@ export function start() {
     tell();
   }, 1000);
   document.addEventListener('visibilitychange', () => {
-    if (document.hidden) return source.close();
+    if (document.hidden) return source?.close();
     heard();
     open();
   });

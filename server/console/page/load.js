@@ -1,15 +1,16 @@
 // The load of this server or of all, its slow requests, and rate limits. A server that does not know these commands has no
 // such view.
-import {authorization} from './api.js';
+import {authorization, fetchJson, Refusal} from './api.js';
 import {openForm} from './dialog.js';
-import {age, bytes, complaint, count, decimal, h, moment, refresh, shown, table} from './dom.js';
+import {age, bytes, complaint, count, decimal, h, moment, patch, shown, table} from './dom.js';
 import {isEtcdPath} from './history.js';
+import {refresh} from './refresh.js';
 import {link} from './route.js';
 
 let commands = '';
 
 export async function get(name, query = {}) {
-  return (await fetch(`${commands}/${name}?${new URLSearchParams(query)}`, {cache: 'no-store', headers: {Authorization: authorization()}})).json();
+  return fetchJson(`${commands}/${name}?${new URLSearchParams(query)}`, {headers: {Authorization: authorization()}});
 }
 async function post(name, body) {
   const response = await fetch(`${commands}/${name}`, {method: 'POST', body: JSON.stringify(body), headers: {Authorization: authorization()}});
@@ -56,7 +57,7 @@ function top(answer, limitRate, isShown) {
       total > 0 ? `${Math.round(100 * value(row, answer.by) / total)}\u202f%` : '–', decimal(row.reads / seconds), decimal(row.writes / seconds),
       bytes(row.bytes / seconds), decimal(row.time_ms / Math.max(1, row.reads + row.writes), 'ms'),
       ...(canLimit ? [!isHidden(row.name) && h('button', {type: 'button', class: 'quiet', onclick: () => limitRate(kind, row, seconds), 'aria-label': `Limit … ${targetText(kind, row.name)}`}, 'Limit …')] : [])]);
-    return h('section', null, rows.length ? table(title, [{name: title.slice(0, -1)}, {name: 'Share', number: true}, {name: 'Reads/s', number: true},
+    return h('section', {class: 'card'}, rows.length ? table(title, [{name: title.slice(0, -1)}, {name: 'Share', number: true}, {name: 'Reads/s', number: true},
       {name: 'Writes/s', number: true}, {name: 'Bytes/s', number: true}, {name: 'Latency', number: true}, ...(canLimit ? [{name: 'Action'}] : [])], rows, {class: 'list'})
       : [h('h2', null, title), h('p', {class: 'soft'}, 'none')]);
   });
@@ -65,13 +66,13 @@ function top(answer, limitRate, isShown) {
 const slow = ({threshold_ms: threshold, requests}, isShown) => (requests.length === 0 ? h('p', {class: 'soft'}, `No request took ${threshold} ms or longer.`)
   : table(`Requests that took ${threshold} ms or longer`, [{name: 'Time'}, {name: 'Latency', number: true}, {name: 'Slowest stage'}, {name: 'Operation'}, {name: 'Node'}, {name: 'Client'}],
     requests.map((one) => [moment(one.time_ms), decimal(one.took_ms, 'ms'), `${one.part} ${decimal(one.parts_ms[one.part], 'ms')}`, shown(one.operation),
-      !one.path ? '–' : isShown(one.path) ? pathCell(one.path) : '(internal)', shown(one.user ? `${one.client} (${one.user})` : one.client)]), {class: 'list'}));
+      !one.path ? '–' : isShown(one.path) ? pathCell(one.path) : '(internal)', shown(one.user ? `${one.client} (${one.user})` : one.client)]), {class: 'list card'}));
 
 const rateLimits = ({limits}, remove) => (limits.length === 0 ? null : table('Rate limits on this server', [{name: 'Target'}, {name: 'Limit'}, {name: 'Delayed', number: true},
   {name: 'Waiting', number: true}, {name: 'Longest wait', number: true}, {name: 'Expires in'}, {name: 'Action'}], limits.map((one) => [
     [`${one.kind} `, shown(targetText(one.kind, one.name))], [one.requests_per_s && `${count(one.requests_per_s)} requests/s`, one.bytes_per_s && `${bytes(one.bytes_per_s)}/s`].filter(Boolean).join(', '),
     count(one.delayed), count(one.waiting), decimal(one.longest_wait_ms, 'ms'), one.seconds_left === null ? 'never' : age(one.seconds_left * 1000),
-    h('button', {type: 'button', class: 'quiet', onclick: () => remove(one), 'aria-label': `Remove the rate limit of ${targetText(one.kind, one.name)}`}, 'Remove')]), {class: 'list'}));
+    h('button', {type: 'button', class: 'quiet', onclick: () => remove(one), 'aria-label': `Remove the rate limit of ${targetText(one.kind, one.name)}`}, 'Remove')]), {class: 'list card'}));
 
 function askForLimit(kind, row, seconds, act) {
   const usual = Math.max(1, Math.round((row.reads + row.writes) / seconds / 10));
@@ -93,24 +94,23 @@ export const load = (has) => (view, route) => {
   const internal = query.internal === 'show' ? 'show' : 'hide', isShown = (path) => internal === 'show' || !isInternal(path);
   const choice = (key, chosen, all) => Object.entries(all).map(([name, title]) =>
     (name === chosen ? h('b', null, title) : h('a', {href: link('load', '', {...query, [key]: name})}, title)));
-  const body = h('div', null, h('p', {class: 'soft'}, '…'));
+  const problem = h('div'), body = h('div', null, h('p', {class: 'soft'}, '…'));
   view.replaceChildren(h('h1', null, servers === 'all' ? 'Load of all servers' : 'Load of this server'),
-    h('p', {class: 'forms'}, choice('servers', servers, {this: 'This server', all: 'All servers'})),
+    h('div', {class: 'options'}, h('p', {class: 'forms'}, choice('servers', servers, {this: 'This server', all: 'All servers'})),
     h('p', {class: 'forms'}, choice('window', window, {minute: 'The last minute', day: 'The last day'})), h('p', {class: 'forms'}, 'Sort by ', choice('by', by, ORDERS)),
-    h('p', {class: 'forms'}, 'Internal paths ', choice('internal', internal, {hide: 'hide', show: 'show'})), body);
+    h('p', {class: 'forms'}, 'Internal paths ', choice('internal', internal, {hide: 'hide', show: 'show'}))), problem, body);
   const act = async (name, given) => {
     await post(name, given);
-    await look();
+    patch(problem);
+    refreshNow();
   };
   const limitRate = has.limits && servers === 'this' && ((kind, row, seconds) => askForLimit(kind, row, seconds, (limit) => act('add_limit', limit)));
-  const fail = (error) => body.prepend(complaint(error));
+  const fail = (error) => patch(problem, complaint(error));
   async function look() {
     const [busy, long, limits] = await Promise.all([get('top', {window, by, count: ROWS_TO_FETCH, servers}), has.slow && get('slow_requests', {count: 20}), has.limits && get('limits')]);
-    if (busy.error) throw new Error(busy.error);
-    // A button that is about to be pressed stays.
-    if (body.contains(document.activeElement)) return;
-    body.replaceChildren(...[limits && rateLimits(limits, ({kind, name}) => act('remove_limit', {[kind]: name}).catch(fail)), reporters(busy),
-      [...busy.paths, ...busy.users].some(({name}) => isHidden(name)) && h('p', {class: 'soft'}, 'Protected paths and user names are hidden. Log in as an administrator to see them.'), h('div', {class: 'pairs'}, top(busy, limitRate, isShown)), long && slow(long, isShown)].filter(Boolean));
+    if (busy.error) throw new Refusal('Refused', busy.error);
+    patch(body, limits && rateLimits(limits, ({kind, name}) => act('remove_limit', {[kind]: name}).catch(fail)), reporters(busy),
+      [...busy.paths, ...busy.users].some(({name}) => isHidden(name)) && h('p', {class: 'soft'}, 'Protected paths and user names are hidden. Log in as an administrator to see them.'), h('div', {class: 'pairs'}, top(busy, limitRate, isShown)), long && slow(long, isShown));
   }
-  refresh(body, look, fail);
+  const refreshNow = refresh(body, look, (error) => patch(body, complaint(error)));
 };

@@ -1,49 +1,91 @@
-// Where in the tree there are locks, elections, queues, groups and services: found by looking, some nodes at a time.
-import {ask} from './api.js';
-import {count, h, shown, table} from './dom.js';
-import {NAMES, summary} from './recipes.js';
+// The locks, elections, queues, groups and services in the tree. A crawl finds them, and their rows refresh more often.
+import {age, complaint, count, counted, h, patch, shown, table} from './dom.js';
+import {childrenOf, orElse, statOf} from './nodes.js';
+import {hasContenders, NAMES, recipeAt, summary} from './recipes.js';
+import {refresh} from './refresh.js';
 import {join, link} from './route.js';
 
-const MOST = 500, AT_ONCE = 4, FIRST = 100;
+const CRAWL_EVERY_MS = 10000;
+const MAX_PARENTS = 500, MAX_NODES = 20000, CHILDREN = 500, AT_ONCE = 4;
+// The shell's locks and elections come first, so that the limits do not cut them off.
+const USUAL = /^\/(locks|elections)(\/|$)/;
 
-// Finds the recipe at `path`, or else the children to look at.
-async function look(path) {
-  const {names, total} = await ask('children', {query: {path, count: FIRST}});
-  const found = await summary(path, names, total);
-  if (found) return {found, below: []};
-  if (names.length === 0) return {below: []};
+const denied = (error) => orElse({isDenied: error.name === 'NoAuth'})(error);
+
+// Finds the recipe at `path`, or else the children that have children.
+async function visit({path, stat}) {
+  const {names, total} = await childrenOf(path, {count: CHILDREN, stat});
+  const found = await recipeAt(path, names);
+  if (found) return {path, found};
   const paths = names.map((name) => join(path, name)).filter((one) => one !== '/zookeeper');
-  if (paths.length === 0) return {below: []};
-  const {nodes} = await ask('nodes', {body: {paths}});
-  return {below: paths.filter((one, at) => nodes[at]?.numChildren > 0)};
+  const children = await Promise.all(paths.map(async (one) => ({path: one, stat: await statOf(one).catch(denied)})));
+  return {below: children.filter((child) => child.stat.numChildren > 0), read: paths.length, isCutOff: total > names.length,
+          isDenied: children.some((child) => child.stat.isDenied)};
+}
+
+// Returns {paths, parents, isCutOff, isDenied}.
+async function crawl(isWanted, onFound) {
+  const paths = new Set(), usual = [{path: '/'}], others = [];
+  let parents = 0, nodes = 0, isCutOff = false, isDenied = false;
+  while (usual.length + others.length > 0 && parents < MAX_PARENTS && nodes < MAX_NODES && isWanted()) {
+    const some = (usual.length > 0 ? usual : others).splice(0, AT_ONCE);
+    parents += some.length;
+    for (const result of await Promise.all(some.map((node) => visit(node).catch(denied)))) {
+      // kazoo's semaphore is found by its leases and by its wait queue.
+      if (result.found) {
+        paths.add(result.found.path);
+        onFound(result.found.path, result.path);
+      }
+      for (const child of result.below ?? []) (USUAL.test(child.path) ? usual : others).push(child);
+      nodes += result.read ?? 0;
+      isCutOff ||= result.isCutOff;
+      isDenied ||= result.isDenied;
+    }
+  }
+  return {paths, parents, isDenied, isCutOff: isCutOff || usual.length + others.length > 0};
+}
+
+const nodeLink = (path) => h('a', {href: link('tree', path), class: 'mono'}, shown(path));
+const lines = (items) => (items.length === 0 ? '–' : h('div', null, items.map((item) => h('div', null, item))));
+
+function lockRow({path, kind, holders, holderCount, waiters, isComplete}) {
+  if (!isComplete) return [nodeLink(path), NAMES[kind], 'unknown: too many contenders', '–', `over ${count(waiters)}`];
+  const names = holders.map(({data, name}) => h('b', null, shown(data?.slice(0, 200) || name)));
+  const rest = holderCount > holders.length ? [h('span', {class: 'soft'}, holders.length > 0 ? `and ${count(holderCount - holders.length)} more` : 'not readable')] : [];
+  return [nodeLink(path), NAMES[kind], lines([...names, ...rest]), lines(holders.map(({stat}) => age(Date.now() - stat.ctime))), count(waiters)];
+}
+
+function tables(found) {
+  const held = found.filter(({kind}) => hasContenders(kind)), others = found.filter(({kind}) => !hasContenders(kind));
+  const start = [{name: 'Node'}, {name: 'Recipe'}];
+  return [held.length > 0 && table('Locks and elections', [...start, {name: 'Holder'}, {name: 'Age', number: true}, {name: 'Waiters', number: true}],
+            held.map(lockRow), {class: 'list card held'}),
+          others.length > 0 && table('Queues, groups and services', [...start, {name: 'Entries', number: true}],
+            others.map(({path, kind, total}) => [nodeLink(path), NAMES[kind], count(total)]), {class: 'list card'})];
 }
 
 export function locks(view) {
-  const body = h('div'), progress = h('p', {class: 'soft', role: 'status'}, '…');
+  const body = h('div'), progress = h('div', null, h('p', {class: 'soft'}, '…'));
   view.replaceChildren(h('h1', null, 'Locks, elections, queues and services'),
-    h('p', {class: 'soft'}, 'Recipes are recognised by the node names that kazoo, Curator and Paddock use.'), body, progress);
-  let isLeft = false, looked = 0;
-  const found = [], waiting = ['/'];
-  const draw = () => {
-    const rows = [...found].sort((a, b) => a.path.localeCompare(b.path)).map(({path, kind, total}) =>
-      [h('a', {href: link('tree', path), class: 'mono'}, shown(path)), NAMES[kind], count(total)]);
-    if (rows.length) body.replaceChildren(table('Found', [{name: 'Node'}, {name: 'Recipe'}, {name: 'Entries', number: true}], rows, {class: 'list'}));
-  };
-  async function go() {
-    while (waiting.length > 0 && looked < MOST && !isLeft) {
-      const some = waiting.splice(0, AT_ONCE);
-      looked += some.length;
-      // Nodes that an ACL hides are passed over.
-      const results = await Promise.all(some.map((path) => look(path).catch(() => ({below: []}))));
-      for (const {found: one, below} of results) {
-        // kazoo's semaphore is found by its leases and by its wait queue.
-        if (one && !found.some(({path}) => path === one.path)) found.push(one);
-        waiting.push(...below);
-      }
-      if (results.some((one) => one.found)) draw();
-    }
-    progress.textContent = `${found.length || 'None'} found in ${count(looked)} nodes that have children.${waiting.length ? ' There are more; open one in the tree to see what it is.' : ''}`;
-  }
-  go();
-  return () => { isLeft = true; };
+    h('p', {class: 'soft'}, 'Recipes are recognised by the node names that kazoo, Curator and Paddock use. A new one appears within about ten seconds. ',
+      'Age is that of the holder’s node, so it includes the wait for the lock.'), body, progress);
+  const known = new Map();  // the path of a recipe: the node at which the crawl has recognised it
+  let last = null;
+
+  const refreshRows = refresh(body, async () => {
+    const crawled = last;
+    const read = await Promise.all([...known.values()].map((path) => summary(path).catch(orElse(undefined))));
+    const found = read.filter(Boolean).sort((a, b) => a.path.localeCompare(b.path));
+    patch(body, tables(found));
+    if (!crawled) return;
+    patch(progress, h('p', {class: 'soft'}, `${found.length || 'None'} found in ${counted(crawled.parents, 'node')} with children.`,
+      crawled.isDenied && ' Nodes that you may not read are left out.'),
+      crawled.isCutOff && h('p', {class: 'notice'}, 'This list may be cut off, because the tree is too large to crawl. Open a node under Tree to see what it is.'));
+  }, (error) => patch(body, complaint(error)));
+
+  refresh(progress, async () => {
+    last = await crawl(() => body.isConnected, (path, seenAt) => known.set(path, seenAt));
+    for (const path of known.keys()) if (!last.paths.has(path)) known.delete(path);
+    refreshRows();
+  }, (error) => patch(progress, complaint(error)), CRAWL_EVERY_MS);
 }

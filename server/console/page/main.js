@@ -1,12 +1,14 @@
 // The page: which view the link names, and what is true of all of them.
 import {account} from './account.js';
-import {clock, h, setServer, shown} from './dom.js';
+import {visible} from './activity.js';
+import {clock, h, patch, setServer, shown} from './dom.js';
 import {etcd} from './etcd.js';
 import {events} from './events.js';
-import {health} from './health.js';
+import {health, portOf} from './health.js';
 import * as live from './live.js';
 import {known, load} from './load.js';
 import {locks} from './locks.js';
+import {outdated, retryFailed} from './refresh.js';
 import {link, parse} from './route.js';
 import {services} from './services.js';
 import {sessions} from './sessions.js';
@@ -41,7 +43,7 @@ function show() {
   drawViews(name);
   leave = open(view, route);
   const place = name + route.path, isNew = viewShown !== place;
-  if (viewShown) keepFocus(!isNew && pressed);
+  if (viewShown && !view.contains(document.activeElement)) keepFocus(!isNew && pressed);
   if (viewShown && isNew) scrollTo(0, 0);
   viewShown = place;
 }
@@ -49,33 +51,51 @@ function show() {
 // "Server 2 on zk2, follower · Ensemble of 3, 5f3a91c2"
 function drawPlace(host, picture) {
   const self = picture?.servers.find((server) => server.self), place = document.getElementById('place');
-  const server = self?.name ? `Server ${self.id} on ${host}, ${self.mode ?? 'not serving'}` : host;
+  const server = self?.name ? `Server ${self.id} on ${host}${portOf(self, picture.servers)}, ${self.mode ?? 'not serving'}` : host;
   const ensemble = !self ? '' : self.name ? `Ensemble of ${picture.servers.length}` : 'Standalone';
   const text = [server, ensemble + (picture?.cluster ? `, id ${picture.cluster.slice(0, 8)}` : '')].filter(Boolean).join(' · ');
   if (place.textContent !== text) place.replaceChildren(shown(text));
 }
 
+function outdatedText() {
+  const {silentSince} = live.state, part = outdated();
+  // The first view says so itself.
+  if (silentSince && nameOf(parse(location.hash)) === 'health') return '';
+  if (!part) return silentSince ? `No response from this server since ${clock(silentSince)}. Trying again.` : '';
+  const cause = part.error?.message ?? 'The server is slow to respond.';
+  return `This view is outdated: it was last updated at ${clock(part.updatedAt)}. ${cause[0].toUpperCase()}${cause.slice(1).replace(/\.?$/, '.')}`;
+}
+
+function drawFreshness() {
+  const text = outdatedText(), isLive = !text && !live.state.silentSince, isPaused = outdated()?.error?.name === 'Idle';
+  patch(document.getElementById('connection'), text && h('p', null, shown(text), ' ',
+    isPaused && h('button', {type: 'button', onclick: retryFailed}, 'Resume')));
+  patch(document.getElementById('freshness'), h('span', {class: isLive ? 'well' : 'warning'}, isLive ? 'Live' : isPaused ? 'Paused' : 'Outdated'));
+}
+
+// Nothing that was read with the previous login stays.
+function showAfterLogin() {
+  view.replaceChildren();
+  show();
+}
+
 async function start() {
+  await visible();
   const setup = await (await fetch('console/setup')).json();
   const plain = setup.client_port > 0;
   setServer([...(plain ? [] : ['--tls']), '-s', `${location.hostname}:${plain ? setup.client_port : setup.secure_client_port}`]);
   if (setup.tree) {
     Object.assign(views, {tree: ['Tree', tree], locks: ['Locks', locks], services: ['Services', services(setup.services, setup.dns_domain)],
                           sessions: ['Sessions', sessions]});
-    account(document.getElementById('account'), show);
+    account(document.getElementById('account'), showAfterLogin);
   }
   if (setup.etcd) views.etcd = ['etcd', etcd];
   document.getElementById('skip').addEventListener('click', () => view.focus());
   addEventListener('hashchange', show);
-  const connection = document.getElementById('connection');
   drawPlace(setup.host);
-  live.listen(({picture, silentSince}) => {
-    drawPlace(setup.host, picture);
-    // The first view says so itself.
-    connection.hidden = !silentSince || nameOf(parse(location.hash)) === 'health';
-    const text = silentSince ? `No response from this server since ${clock(silentSince)}. Trying again.` : '';
-    if (connection.textContent !== text) connection.textContent = text;
-  });
+  live.listen(({picture}) => drawPlace(setup.host, picture));
+  drawFreshness();
+  setInterval(drawFreshness, 500);
   live.start();
   show();
   const has = await known(setup.commands);

@@ -1,5 +1,5 @@
 // The ports of this server, with what protects each and when its certificates expire.
-import {age, count, h, shown, table} from './dom.js';
+import {age, count, h, patch, shown, table} from './dom.js';
 
 const COLUMNS = [{name: 'Port'}, {name: 'Address'}, {name: 'TLS'}, {name: 'Authentication'}, {name: 'Certificates'},
                  {name: 'Limits'}, {name: 'Requests', number: true}, {name: 'Status'}];
@@ -21,7 +21,7 @@ export function ports() {
   const body = h('div');
   const element = h('details', {class: 'ports'}, h('summary', null, 'Ports of this server'), body);
   let latest = [];
-  const draw = () => body.replaceChildren(...(element.open ? [table('Ports', COLUMNS, latest.map(row))] : []));
+  const draw = () => patch(body, element.open && table('Ports', COLUMNS, latest.map(row), {class: 'list card'}));
   element.addEventListener('toggle', draw);
   return [element, (picture) => {
     latest = picture.servers.find((server) => server.self)?.ports ?? [];

@@ -1,16 +1,18 @@
 // Locks, elections, queues and services as what they are: recognised by the names of the nodes, which Paddock's
 // recipes, kazoo and Curator share.
-import {ask} from './api.js';
+import {poll} from './api.js';
 import {fromBase64, textOf} from './data.js';
-import {age, count, h, shown, table} from './dom.js';
+import {age, count, h, shown, stacked, table} from './dom.js';
+import {cached, childrenOf, glimpseOf, manyChildrenOf, orElse, statOf} from './nodes.js';
 import {join, link} from './route.js';
 
 const PLACE = /^(.*?)(__rlock__|__lock__|__READ__|__WRIT__|latch-|lease-|lock-)(-?\d{10})$/;
 const ITEM = /^(?:entry-(\d{3})-|qn-)(-?\d{10})$/;
 const PARTY = /__party__$/;
 const LAST_NUMBER = 2147483647;
-const SHOWN = 100;
-const NAMES_PER_REQUEST = 500, MAX_NAMES = 10000;
+const SHOWN = 100, SHOWN_IN_SUMMARY = 5;
+const MAX_NAMES = 10000;
+const ADDRESSES_MS = 30000;
 const KAZOO_LEASE = /^[0-9a-f]{32}$/, KAZOO_QUEUE = '-__lock__';
 
 // The recipe that the names of a node's children show, some of them are enough; nothing for a plain directory.
@@ -43,7 +45,7 @@ const TITLES = {
   service: ['Service', 'Each instance publishes its address until its session ends.'],
 };
 
-const hasContenders = (kind) => ['lock', 'read-write lock', 'election', 'semaphore'].includes(kind);
+export const hasContenders = (kind) => ['lock', 'read-write lock', 'election', 'semaphore'].includes(kind);
 const sharing = (place) => place[2] === '__rlock__' || place[2] === '__READ__';
 
 // First come, first: by the number, and where the numbers have ended by the creation.
@@ -54,12 +56,8 @@ function inOrder(nodes) {
 
 // A directory that is missing or unreadable has no children here.
 async function childNames(path, most = MAX_NAMES) {
-  const all = [];
-  for (;;) {
-    const {names, total} = await ask('children', {query: {path, from: all.length, count: NAMES_PER_REQUEST}}).catch(() => ({names: [], total: 0}));
-    all.push(...names);
-    if (names.length === 0 || all.length >= Math.min(total, most)) return {names: all, isComplete: all.length >= total};
-  }
+  const {names, total} = await manyChildrenOf(path, most).catch(orElse({names: [], total: 0}));
+  return {names, isComplete: names.length >= total};
 }
 
 // A bridge contender has two nodes with the same GUID: kazoo's, which is kept, and Curator's.
@@ -78,8 +76,8 @@ async function semaphoreAt(path, names) {
   if (path.endsWith(KAZOO_QUEUE)) return kazoo(path.slice(0, -KAZOO_QUEUE.length));
   if (names.length > 0 && names.every((name) => KAZOO_LEASE.test(name))) {
     // A double barrier has such children too. The wait queue may be a container that has been deleted.
-    const {nodes: [own, queue]} = await ask('nodes', {body: {paths: [path, path + KAZOO_QUEUE], data: true}});
-    return queue?.stat || (own?.data && /^\d+$/.test(textOf(fromBase64(own.data)))) ? kazoo(path) : undefined;
+    const [own, queue] = await Promise.all([glimpseOf(path).catch(orElse(null)), statOf(path + KAZOO_QUEUE).catch(orElse(null))]);
+    return queue || (own?.data && /^\d+$/.test(textOf(fromBase64(own.data)))) ? kazoo(path) : undefined;
   }
   const isRoot = names.includes('leases') && names.every((name) => name === 'leases' || name === 'locks');
   if (!isRoot && !(recognise(names) && /\/(leases|locks)$/.test(path))) return undefined;
@@ -89,55 +87,67 @@ async function semaphoreAt(path, names) {
 }
 
 async function read(path, names) {
-  if (names.length === 0) return [];
-  const paths = names.map((name) => (path === '/' ? '' : path) + '/' + name);
-  const {nodes} = await ask('nodes', {body: {paths, data: true}});
-  return names.map((name, at) => ({name, path: paths[at], stat: nodes[at]?.stat, data: nodes[at]?.stat && textOf(fromBase64(nodes[at].data))}))
-              .filter(({stat}) => stat);
+  const nodes = await Promise.all(names.map(async (name) => {
+    const node = await glimpseOf(join(path, name)).catch(orElse(null));
+    return node && {name, path: join(path, name), stat: node.stat, data: textOf(fromBase64(node.data))};
+  }));
+  return nodes.filter(Boolean);
 }
 
-// Only of this server's sessions: other servers know the addresses of theirs.
-async function addresses() {
-  const {sessions} = await ask('sessions', {query: {count: 1000, by: 'ephemerals'}});
-  return new Map(sessions.map(({session, address}) => [session, address]));
+// Only of this server's sessions: other servers know the addresses of theirs. The list is expensive, so it is read again only for
+// other owners, or after a while.
+function addresses(nodes) {
+  const owners = [...new Set(nodes.map(({stat}) => stat.session))].sort();
+  return cached(['addresses'], [Math.floor(Date.now() / ADDRESSES_MS), ...owners], async () => {
+    const {sessions} = await poll('sessions', {query: {count: 1000, by: 'ephemerals'}});
+    return new Map(sessions.map(({session, address}) => [session, address]));
+  });
 }
 
-const client = (stat, known) => [known.get(stat.session) ?? 'on another server', h('span', {class: 'more'}, stat.session)];
+const client = (stat, known) => stacked(known.get(stat.session) ?? 'on another server', stat.session);
 
 // The first contenders in order, and the number of all. Names begin with a GUID, so the order needs every name.
-async function readQueue(path) {
+async function readQueue(path, most) {
   const {names, isComplete} = await contenders(path);
-  const nodes = (await read(path, names.slice(0, SHOWN))).map((node) => ({...node, place: PLACE.exec(node.name)}));
-  return {line: inOrder(nodes.map((node) => ({...node, number: Number(node.place[3])}))), total: names.length, isComplete};
+  const nodes = (await read(path, names.slice(0, most))).map((node) => ({...node, place: PLACE.exec(node.name)}));
+  return {line: inOrder(nodes.map((node) => ({...node, number: Number(node.place[3])}))), names, total: names.length, isComplete};
 }
 
-// As readQueue(). The first `holders` of the line hold the lock.
-async function readLock(path, kind) {
-  const queue = await readQueue(path);
-  const writer = kind === 'semaphore' ? -1 : queue.line.findIndex(({place}) => !sharing(place));
-  return {...queue, holders: writer < 0 ? queue.line.length : Math.max(writer, 1)};
+// As readQueue(). The first `holders` contenders hold the lock. `ahead` also counts contenders that an ACL hides from the line.
+async function readLock(path, kind, most) {
+  const queue = await readQueue(path, most);
+  const writer = kind === 'semaphore' ? -1 : queue.names.findIndex((name) => !sharing(PLACE.exec(name)));
+  const holders = writer < 0 ? queue.total : Math.max(writer, 1);
+  // Where the sequence numbers have ended, only the stats tell the order.
+  const isOrderedByName = queue.line.every(({number}) => number >= 0 && number < LAST_NUMBER);
+  return {...queue, holders, line: queue.line.map((node, at) => ({...node, ahead: isOrderedByName ? queue.names.indexOf(node.name) : at}))};
 }
 
 async function readSemaphore({root, leases, queue}) {
-  const [{names}, waiting] = await Promise.all([childNames(leases), readQueue(queue)]);
+  const [{names}, waiting] = await Promise.all([childNames(leases), readQueue(queue, SHOWN)]);
   const created = ({stat}) => BigInt(stat.czxid);
   const holders = (await read(leases, names.slice(0, SHOWN))).sort((a, b) => Number(created(a) - created(b)));
   // Curator creates its lease before it waits for a free one, and stays first in the queue meanwhile.
   const first = waiting.line[0], last = holders.at(-1);
   const isPending = leases !== root && first && holders.length > 1 && last.stat.session === first.stat.session && created(last) > created(first);
   if (isPending) holders.pop();
-  return {line: [...holders, ...waiting.line], holders: holders.length, total: names.length - (isPending ? 1 : 0) + waiting.total,
-          isComplete: waiting.isComplete};
+  const leased = names.length - (isPending ? 1 : 0);
+  return {line: [...holders.map((node, at) => ({...node, ahead: at})), ...waiting.line.map((node, at) => ({...node, ahead: leased + at}))],
+          holders: leased, total: leased + waiting.total, isComplete: waiting.isComplete};
 }
 
+const CONTENDER_COLUMNS = [{name: 'State'}, {name: 'Client'}, {name: 'Identifier'}, {name: 'Fencing token', number: true}, {name: 'Age', number: true}, {name: 'Node'}];
+
 function lineOf(kind, {line, holders, isComplete}, known) {
-  const state = (at) => (at < holders ? (kind === 'election' ? 'leader' : 'holder') : at === holders ? 'next' : `waiting, ${at} ahead`);
-  const rows = line.map((node, at) => ({
-    mark: isComplete && at < holders ? 'holder' : undefined,
-    cells: [isComplete ? state(at) : 'unknown',
-            client(node.stat, known), node.data ? shown(node.data.slice(0, 200)) : '–', age(Date.now() - node.stat.ctime),
-            h('a', {href: link('tree', node.path), class: 'mono', title: node.name}, shown(node.name.length > 40 ? '…' + node.name.slice(-24) : node.name))]}));
-  return table('Wait queue', [{name: 'State'}, {name: 'Client'}, {name: 'Identifier'}, {name: 'Age', number: true}, {name: 'Node'}], rows, {class: 'list'});
+  const state = (ahead) => (ahead < holders ? (kind === 'election' ? 'leader' : 'holder') : ahead === holders ? 'next' : `waiting, ${ahead} ahead`);
+  const rows = line.map(({name, path, data, stat, ahead}) => {
+    const holds = isComplete && ahead < holders;
+    // The token is decimal, as in PADDOCK_FENCE.
+    return {key: path, mark: holds ? 'holder' : undefined, cells: [h('span', {class: 'state'}, isComplete ? state(ahead) : 'unknown'), client(stat, known),
+      data ? h(holds ? 'b' : 'span', null, shown(data.slice(0, 200))) : '–', holds ? String(BigInt(stat.czxid)) : '–', age(Date.now() - stat.ctime),
+      h('a', {href: link('tree', path), class: 'mono', title: name}, shown(name.length > 24 ? '…' + name.slice(-18) : name))]};
+  });
+  return table('Wait queue', CONTENDER_COLUMNS, rows, {class: 'list'});
 }
 
 function queueOf(nodes) {
@@ -167,7 +177,7 @@ const serviceOf = (nodes, known) => table('Instances', [{name: 'Address'}, {name
 
 function section(kind, body, listed, total) {
   const [title, text] = TITLES[kind];
-  return h('section', {class: 'recipe'}, h('h2', null, title), h('p', {class: 'soft'}, text), body,
+  return h('section', {class: 'recipe card'}, h('h2', null, title), h('p', {class: 'soft'}, text), body,
     total > listed && h('p', {class: 'soft'}, `These are the first ${count(listed)} of ${count(total)}.`));
 }
 
@@ -176,23 +186,32 @@ export async function recipe(path, names, total) {
   const semaphore = await semaphoreAt(path, names);
   let kind = semaphore ? 'semaphore' : recognise(names);
   if (hasContenders(kind)) {
-    const queue = await (semaphore ? readSemaphore(semaphore) : readLock(path, kind));
-    return section(kind, lineOf(kind, queue, await addresses()), queue.line.length, queue.total);
+    const queue = await (semaphore ? readSemaphore(semaphore) : readLock(path, kind, SHOWN));
+    return section(kind, lineOf(kind, queue, await addresses(queue.line)), queue.line.length, queue.total);
   }
   if (names.length === 0 || (!kind && names.length > 20 && !guess(names))) return null;
   const nodes = await read(path, names.slice(0, SHOWN));
   if (!kind && nodes.some(instanceOf)) kind = 'service';
   if (!kind) return null;
-  const known = kind === 'queue' ? new Map() : await addresses();
+  const known = kind === 'queue' ? new Map() : await addresses(nodes);
   const body = kind === 'queue' ? queueOf(nodes) : kind === 'group' ? groupOf(nodes, known) : serviceOf(nodes, known);
   return section(kind, body, nodes.length, total);
 }
 
-// For the overview: the recipe at `path` and the number of its contenders, items or members.
-export async function summary(path, names, total) {
+// {path, kind} of the recipe that the node with the children `names` belongs to; nothing for a plain directory.
+export async function recipeAt(path, names) {
   const semaphore = await semaphoreAt(path, names);
-  if (semaphore) return {path: semaphore.root, kind: 'semaphore', total: (await readSemaphore(semaphore)).total};
+  if (semaphore) return {path: semaphore.root, kind: 'semaphore', semaphore};
   const kind = guess(names);
-  if (!kind) return undefined;
-  return {path, kind, total: hasContenders(kind) && total > 1 && total <= MAX_NAMES ? (await contenders(path)).names.length : total};
+  return kind && {path, kind};
+}
+
+// For the overview: as recipeAt(), with the number of entries, or with the first holders and the numbers of holders and waiters.
+export async function summary(node) {
+  const {names, total} = await childrenOf(node, {count: 500});
+  const found = await recipeAt(node, names);
+  if (!found || !hasContenders(found.kind)) return found && {...found, total};
+  const queue = await (found.semaphore ? readSemaphore(found.semaphore) : readLock(node, found.kind, SHOWN_IN_SUMMARY));
+  return {...found, holders: queue.line.filter(({ahead}) => ahead < queue.holders).slice(0, SHOWN_IN_SUMMARY), holderCount: queue.holders,
+          waiters: queue.total - queue.holders, isComplete: queue.isComplete};
 }

@@ -15,6 +15,9 @@ export function parse(fragment) {
 
 export const join = (path, name) => (path === '/' ? '/' : path + '/') + name;
 
+// The paths from the root to `path`, with both.
+export const lineage = (path) => path.split('/').filter(Boolean).reduce((paths, name) => [...paths, join(paths.at(-1), name)], ['/']);
+
 export function link(view, path = '', query = {}) {
   const rest = path.split('/').map(encodeURIComponent).join('/');
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== null && value !== '');

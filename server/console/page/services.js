@@ -1,9 +1,11 @@
 // The services below the base path of service discovery, and the health of their instances.
-import {ask} from './api.js';
-import {age, command, complaint, count, h, refresh, shown, table} from './dom.js';
+import {poll} from './api.js';
+import {age, command, complaint, count, h, patch, shown, table} from './dom.js';
+import {cached, childrenOf, dataVersion, manyChildrenOf, orElse, statOf} from './nodes.js';
+import {refresh} from './refresh.js';
 import {join, link} from './route.js';
 
-const SERVICES_PER_PAGE = 50, NAMES_PER_REQUEST = 500, NODES_PER_REQUEST = 200, MOST_INSTANCES = 2000;
+const SERVICES_PER_PAGE = 50, NODES_PER_REQUEST = 200, MOST_INSTANCES = 2000;
 
 // The name of a service in DNS, with the escapes of a zone file. Nothing if it is too long for a label.
 function dnsName(name, domain) {
@@ -16,21 +18,13 @@ function dnsName(name, domain) {
   return bytes.length > 63 ? undefined : `${bytes.map(escaped).join('')}.service.${domain}`;
 }
 
-async function childNames(path, most) {
-  const names = [];
-  for (;;) {
-    const page = await ask('children', {query: {path, from: names.length, count: NAMES_PER_REQUEST}});
-    names.push(...page.names);
-    if (page.names.length === 0 || names.length >= Math.min(most, page.total)) return {names, total: page.total};
-  }
-}
-
 async function readInstances(directory) {
-  const {names, total} = await childNames(directory, MOST_INSTANCES);
+  const {names, total} = await manyChildrenOf(directory, MOST_INSTANCES);
   const instances = [];
   for (let from = 0; from < names.length; from += NODES_PER_REQUEST) {
     const ids = names.slice(from, from + NODES_PER_REQUEST), paths = ids.map((id) => join(directory, id));
-    const read = await ask('instances', {body: {paths}});
+    const versions = await Promise.all(paths.map((path) => statOf(path).then(dataVersion, orElse(null))));
+    const read = await cached(['instances', directory, from], [paths, versions], () => poll('instances', {body: {paths}}));
     for (const [at, instance] of read.instances.entries()) {
       if (instance) instances.push({id: ids[at], path: paths[at], tags: [], ...instance});
     }
@@ -58,15 +52,14 @@ async function serviceRow(base, domain, name) {
 }
 
 async function serviceList(base, domain, match, from) {
-  const {names, matched, total} = await ask('children', {query: {path: base, match, from, count: SERVICES_PER_PAGE}}).catch(orEmpty({total: 0}));
+  const {names, matched, total} = await childrenOf(base, {match, from, count: SERVICES_PER_PAGE}).catch(orEmpty({total: 0}));
   if (total === 0) return [soft('No services are registered.')];
   if (matched === 0) return [soft('No service matches.')];
-  const rows = [];
-  for (const name of names) rows.push(await serviceRow(base, domain, name));
+  const rows = await Promise.all(names.map((name) => serviceRow(base, domain, name)));
   const page = (title, first) => h('a', {href: link('services', '', {match, from: first})}, title);
   const columns = [{name: 'Service'}, ...(domain ? [{name: 'DNS name'}] : []), {name: 'Health'}, {name: 'Passing', number: true},
                    {name: 'Critical', number: true}, {name: 'Tags'}];
-  return [table(`${match ? `${count(matched)} of ` : ''}${count(total)} ${total === 1 ? 'service' : 'services'}`, columns, rows, {class: 'list'}),
+  return [table(`${match ? `${count(matched)} of ` : ''}${count(total)} ${total === 1 ? 'service' : 'services'}`, columns, rows, {class: 'list card'}),
           h('p', {class: 'forms'}, from > 0 && page('Previous', Math.max(0, from - SERVICES_PER_PAGE)),
             from + names.length < matched && page('Next', from + names.length))];
 }
@@ -91,7 +84,7 @@ async function instanceList(directory) {
   const rows = instances.map(({id, path, address, health, reason, tags, created}) => [
     h('a', {href: link('tree', path)}, shown(id)), shown(address ?? '–'),
     [health === 'passing' ? health : h('b', null, health), reason ? h('span', {class: 'more'}, shown(reason)) : null], tagList(tags), age(Date.now() - created)]);
-  return [table('Instances', [{name: 'Id'}, {name: 'Address'}, {name: 'Health'}, {name: 'Tags'}, {name: 'Age', number: true}], rows, {class: 'list'}),
+  return [table('Instances', [{name: 'Id'}, {name: 'Address'}, {name: 'Health'}, {name: 'Tags'}, {name: 'Age', number: true}], rows, {class: 'list card'}),
           ...(unread > 0 ? [soft(`There are ${count(unread)} more.`)] : [])];
 }
 
@@ -103,6 +96,6 @@ export const services = (base, domain) => (view, route) => {
   view.replaceChildren(h('h1', null, name ? ['Service ', shown(name)] : 'Services'),
     h('p', {class: 'soft'}, 'Instances below ', h('code', null, shown(base)), '. An instance is critical while it is disabled, as it is when a health check fails.'),
     name ? dnsNote(name, domain) : searchForm(match), list, command('service', ...(name ? ['show', name] : ['list']), ...(base === '/services' ? [] : ['--base', base])));
-  const look = async () => list.replaceChildren(...await (name ? instanceList(join(base, name)) : serviceList(base, domain, match, from)));
-  refresh(list, look, (error) => list.replaceChildren(complaint(error)));
+  const look = async () => patch(list, await (name ? instanceList(join(base, name)) : serviceList(base, domain, match, from)));
+  refresh(list, look, (error) => patch(list, complaint(error)));
 };

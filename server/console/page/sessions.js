@@ -1,15 +1,27 @@
 // The clients that are connected to this server.
-import {ask} from './api.js';
-import {age, command, complaint, count, decimal, h, moment, refresh, shown, table} from './dom.js';
+import {poll} from './api.js';
+import {age, command, complaint, count, counted, decimal, h, moment, patch, shown, stacked, table} from './dom.js';
+import {refresh} from './refresh.js';
 import {link} from './route.js';
 
 const ORDERS = {requests: 'most requests', waiting: 'most outstanding', ephemerals: 'most ephemerals', age: 'oldest'};
-const COLUMNS = [{name: 'Address'}, {name: 'User'}, {name: 'Session'}, {name: 'Age', number: true}, {name: 'Requests/s', number: true},
+const COLUMNS = [{name: 'Address and session'}, {name: 'User'}, {name: 'Age', number: true}, {name: 'Requests/s', number: true},
                  {name: 'Latency', number: true}, {name: 'Outstanding', number: true}, {name: 'Ephemerals', number: true}, {name: 'Watches', number: true}];
 
 const CERTIFICATE_COLUMNS = [{name: 'Certificate issuer'}, {name: 'Certificate expires'}];
 
-const certificateCells = (certificate) => (certificate ? [shown(certificate.issuer), moment(certificate.expires)] : ['–', '–']);
+// Health warns at the same time.
+const EXPIRES_SOON_MS = 30 * 86400e3;
+
+// A distinguished name wraps between its parts.
+const name = (text) => text.split(/(?<=[^\\],)/).map((part) => h('span', {class: 'part'}, shown(part)));
+
+function certificateCells(certificate) {
+  if (!certificate) return ['–', '–'];
+  const left = certificate.expires - Date.now();
+  return [name(certificate.issuer),
+          stacked(h('span', {class: left < EXPIRES_SOON_MS && 'notice'}, left < 0 ? 'expired' : `in ${age(left)}`), moment(certificate.expires))];
+}
 
 export function sessions(view, route) {
   const query = Object.fromEntries(route.query);
@@ -28,20 +40,20 @@ export function sessions(view, route) {
     form, orders, list, command('session', '-a'));
 
   async function look() {
-    const answer = await ask('sessions', {query: {by, match: query.match ?? '', count: 200}});
+    const answer = await poll('sessions', {query: {by, match: query.match ?? '', count: 200}});
     const now = performance.now(), seconds = (now - asked) / 1000;
     const rate = ({session, requests, since}) => (before.has(session) ? Math.max(0, requests - before.get(session)) / seconds
                                                                        : requests / Math.max(1, (Date.now() - since) / 1000));
     const hasCertificates = answer.sessions.some((one) => one.certificate);
     const columns = hasCertificates ? [...COLUMNS, ...CERTIFICATE_COLUMNS] : COLUMNS;
-    const rows = answer.sessions.map((one) => [shown(one.address), one.user ? shown(one.user) : '–', h('span', {class: 'mono'}, shown(one.session)),
+    const rows = answer.sessions.map((one) => [stacked(shown(one.address), shown(one.session)), one.user ? name(one.user) : '–',
       age(Date.now() - one.since), decimal(rate(one)), decimal(one.average_ms, 'ms'), count(one.waiting), count(one.ephemerals), count(one.watches),
       ...(hasCertificates ? certificateCells(one.certificate) : [])]);
     before = new Map(answer.sessions.map(({session, requests}) => [session, requests]));
     asked = now;
-    list.replaceChildren(rows.length ? table(`${count(answer.matched)} sessions`, columns, rows, {class: 'list'}) : h('p', {class: 'soft'}, 'No sessions.'),
-      ...[rows.length < answer.matched && h('p', {class: 'soft'}, `These are the first ${rows.length}.`),
-          !answer.administrator && h('p', {class: 'soft'}, 'Only administrators see session ids, because an id helps to hijack a session.')].filter(Boolean));
+    patch(list, rows.length ? table(counted(answer.matched, 'session'), columns, rows, {class: 'sessions tiles card'}) : h('p', {class: 'soft'}, 'No sessions.'),
+      rows.length < answer.matched && h('p', {class: 'soft'}, `These are the first ${rows.length}.`),
+      !answer.administrator && h('p', {class: 'soft'}, 'Only administrators see session ids, because an id helps to hijack a session.'));
   }
-  refresh(list, look, (error) => list.replaceChildren(complaint(error)));
+  refresh(list, look, (error) => patch(list, complaint(error)));
 }

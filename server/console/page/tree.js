@@ -1,11 +1,14 @@
-// The tree: a node, its children a page at a time, its data, its stat and ACL, and its history.
+// The tree: the explorer, and beside it a node with its children a page at a time, its data, its stat and ACL, and its history.
 import {editAcl, PERMISSIONS} from './acl.js';
-import {ask} from './api.js';
+import {isFinal} from './api.js';
 import {change} from './change.js';
 import {dataView, forms, fromBase64, textOf} from './data.js';
-import {bytes, command, complaint, count, h, moment, shown, table} from './dom.js';
+import {age, bytes, command, complaint, count, counted, h, moment, patch, shown, table} from './dom.js';
+import {explorer} from './explorer.js';
 import {etcdNotice, history, isEtcdPath} from './history.js';
+import {childrenOf, glimpseOf, nodeOf, orElse, statOf} from './nodes.js';
 import {recipe} from './recipes.js';
+import {refresh} from './refresh.js';
 import {join, link} from './route.js';
 import {deleteSubtree, exportSubtree} from './subtree.js';
 
@@ -36,31 +39,29 @@ function pager({matched, from}, path, query) {
     h('span', null, `${count(from + 1)}–${count(Math.min(from + PAGE, matched))}`), step('Next', from + PAGE, from + PAGE < matched), step('Last', last, from < last));
 }
 
-async function children(path, route, isCurrent, above) {
-  const query = Object.fromEntries(route.query);
-  const from = Number(query.from ?? 0), match = query.match ?? '';
-  const listing = await ask('children', {query: {path, from, match, count: PAGE}});
-  const search = h('input', {type: 'search', value: match, 'aria-label': 'Search the names of the children', placeholder: 'Search names'});
+const aboutChild = (path) => statOf(path).then((stat) => [stat.numChildren > 0 && `${count(stat.numChildren)} below`,
+  stat.dataLength > 0 && bytes(stat.dataLength), stat.kind !== 'persistent' && stat.kind].filter(Boolean).join(', '),
+(error) => orElse(error.name === 'NoNode' ? 'gone' : 'not readable')(error));
+
+async function children(path, query) {
+  const from = Math.max(0, Math.trunc(Number(query.from)) || 0), match = query.match ?? '';
+  const listing = await childrenOf(path, {from, match, count: PAGE});
+  const {names} = listing;
+  const remarks = await Promise.all(names.map((name) => aboutChild(join(path, name))));
   const form = h('form', {class: 'search', onsubmit: (event) => {
     event.preventDefault();
-    location.hash = link('tree', path, {...query, match: search.value, from: undefined});
-  }}, search, h('button', {type: 'submit'}, 'Search'));
-  const names = listing.names;
+    location.hash = link('tree', path, {...query, match: event.target.elements[0].value, from: undefined});
+  }}, h('input', {type: 'search', value: match, 'aria-label': 'Filter the children by name', placeholder: 'Filter by name'}), h('button', {type: 'submit'}, 'Filter'));
   const list = names.length === 0 ? h('p', {class: 'soft'}, match ? 'No name matches.' : 'It has no children.') : h('ul', {class: 'children'},
-    names.map((name) => h('li', null, h('a', {href: link('tree', join(path, name))}, shown(name)), h('span', {class: 'more'}))));
-  // The names are there at once; what they are follows.
-  if (names.length > 0) {
-    ask('nodes', {body: {paths: names.map((name) => join(path, name))}}).then(({nodes}) => nodes.forEach((stat, at) => {
-      const told = !stat.error ? [stat.numChildren > 0 && `${count(stat.numChildren)} below`, stat.dataLength > 0 && bytes(stat.dataLength),
-                           stat.kind !== 'persistent' && stat.kind].filter(Boolean).join(', ') : stat.error === 'NoNode' ? 'gone' : 'not readable';
-      list.children[at].lastChild.textContent = told;
-    })).catch(() => {});
-  }
-  const total = match ? `${count(listing.matched)} of ${count(listing.total)} children` : listing.total === 1 ? '1 child' : `${count(listing.total)} children`;
-  const section = h('section', {class: 'below', 'aria-label': 'Children'}, h('h2', null, total), listing.total > 10 || match ? form : null,
-    list, pager(listing, path, query), command('ls', path));
-  if (!match && from === 0) recipe(path, names, listing.total).then((known) => known && isCurrent() && above.replaceChildren(known)).catch(() => {});
-  return section;
+    names.map((name, at) => h('li', {'data-key': name}, h('a', {href: link('tree', join(path, name))}, shown(name)), h('span', {class: 'more'}, remarks[at]))));
+  const total = match ? `${count(listing.matched)} of ${count(listing.total)} children` : counted(listing.total, 'child', 'children');
+  return h('section', {class: 'card', 'aria-label': 'Children'}, h('h2', null, total), listing.total > 10 || match ? form : null,
+    pager(listing, path, query), list, command('ls', path));
+}
+
+async function asRecipe(path) {
+  const {names, total} = await childrenOf(path, {count: PAGE});
+  return recipe(path, names, total);
 }
 
 // --- The node itself
@@ -87,8 +88,7 @@ function quotaOf(text) {
 
 async function quota(path) {
   const below = join('/zookeeper/quota' + (path === '/' ? '' : path), '');
-  const {nodes} = await ask('nodes', {body: {paths: [below + 'zookeeper_limits', below + 'zookeeper_stats'], data: true}});
-  if (!nodes[0].stat || !nodes[1].stat) return 'none';
+  const nodes = await Promise.all(['zookeeper_limits', 'zookeeper_stats'].map((name) => glimpseOf(below + name)));
   const [limit, used] = nodes.map((node) => quotaOf(textOf(fromBase64(node.data)) ?? ''));
   const part = (have, most, form) => `${form(have)} of ${most > 0 ? form(most) : 'any number'}`;
   return `${part(used.nodes, limit.nodes, count)} nodes, ${part(used.bytes, limit.bytes, bytes)}`;
@@ -99,42 +99,75 @@ async function statTab(node, path) {
   const rows = [['Kind', `${stat.kind}: ${KINDS[stat.kind]}`], stat.session && ['Session', shown(stat.session)],
     ['Created', [moment(stat.ctime), h('span', {class: 'more mono'}, stat.czxid)]], ['Modified', [moment(stat.mtime), h('span', {class: 'more mono'}, stat.mzxid)]],
     ['Version', `data ${stat.version}, children ${stat.cversion}, ACL ${stat.aversion}`], ['Size', bytes(stat.dataLength)],
-    ['Children', count(stat.numChildren)], ['Quota', await quota(path).catch(() => 'not readable')]].filter(Boolean);
+    ['Children', count(stat.numChildren)], ['Quota', await quota(path).catch((error) => orElse(error.name === 'NoNode' ? 'none' : 'not readable')(error))]].filter(Boolean);
   const acl = node.acl ? table('ACL', [{name: 'Identity'}, {name: 'Permissions'}], node.acl.map((entry) => [
     shown(`${entry.scheme}:${entry.id}`), rights(entry.perms)])) : h('p', null, 'You may not read this ACL.');
   return [h('dl', {class: 'facts'}, rows.map(([name, value]) => [h('dt', null, name), h('dd', null, value)])), acl, command('get', '-s', path), command('getAcl', path)];
 }
 
-export function tree(view, route) {
-  let current = true;
-  const isCurrent = () => current;
-  const {path} = route, query = Object.fromEntries(route.query);
-  const tab = query.show in TABS ? query.show : 'data';
+function actionsOf(node, path, again) {
+  const action = (text, onclick) => h('button', {type: 'button', 'data-key': text, onclick}, text);
+  const button = (text, kind) => action(text, () => change(kind, path, node, again));
+  const isDeletable = path !== '/' && !`${path}/`.startsWith('/zookeeper/');
+  return [!node.data_error && button('Change data', 'set'), node.stat.kind !== 'ephemeral' && button('Add a child', 'create'),
+    node.acl && action('Edit the ACL', () => editAcl(path, node, again)), !node.data_error && action('Export', () => exportSubtree(path)),
+    isDeletable && (node.stat.numChildren === 0 ? button('Delete', 'delete') : action('Delete recursively', () => deleteSubtree(path, again)))];
+}
+
+const glance = ({stat}) => [stat.kind, `version ${count(stat.version)}`, bytes(stat.dataLength),
+  stat.mtime > 0 && `modified ${age(Date.now() - stat.mtime)} ago`].filter(Boolean).join(' · ');
+
+// Returns {content}, and `node` if it can be read.
+async function readNode(path, tab, query, again) {
+  try {
+    const node = await nodeOf(path);
+    return {node, content: tab === 'history' ? await history(node, path, query, again) : tab === 'stat' ? await statTab(node, path) : dataTab(node, path, query)};
+  } catch (error) {
+    if (!isFinal(error)) throw error;
+    if (isEtcdPath(path) && ['NoNode', 'NoAuth'].includes(error.name)) return {content: etcdNotice(path)};
+    if (error.name !== 'NoNode') return {content: complaint(error)};
+    // A deleted node has a past, and can come back.
+    return {content: [h('p', {role: 'alert'}, 'This node does not exist.'), await history(null, path, query, again).catch(orElse(null))]};
+  }
+}
+
+function details({path, query: parameters}) {
+  const query = Object.fromEntries(parameters);
+  const tab = Object.hasOwn(TABS, query.show) ? query.show : 'data';
   const tabs = h('nav', {class: 'tabs', 'aria-label': 'About this node'}, Object.entries(TABS).map(([name, title]) =>
     h('a', {href: link('tree', path, {...query, show: name === 'data' ? undefined : name}), 'aria-current': name === tab && 'true'}, title)));
-  const actions = h('p', {class: 'actions'}), about = h('div', null, h('p', {class: 'soft'}, '…')), above = h('div'), below = h('div');
-  view.replaceChildren(crumbs(path), above, h('div', {class: 'halves'}, h('section', {'aria-label': 'The node'}, tabs, about, actions), below));
-  const problem = (place) => (error) => isCurrent() && place.replaceChildren(complaint(error));
-  const again = () => isCurrent() && dispatchEvent(new Event('hashchange'));
+  const facts = h('p', {class: 'soft glance'}), actions = h('p', {class: 'actions'}), about = h('div', null, h('p', {class: 'soft'}, '…'));
+  const above = h('div'), below = h('div');
+  const element = h('div', {class: 'details'}, crumbs(path), facts, above,
+    h('div', {class: 'halves'}, h('section', {class: 'card', 'aria-label': 'The node'}, tabs, about, actions), below));
+  const again = () => element.isConnected && dispatchEvent(new Event('hashchange'));
+  // The node's own section explains a node that is missing or unreadable.
+  const explained = (error) => orElse(!['NoNode', 'NoAuth'].includes(error.name) && complaint(error))(error);
 
-  ask('node', {query: {path}}).then(async (node) => {
-    const content = tab === 'history' ? await history(node, path, query, again) : tab === 'stat' ? await statTab(node, path) : dataTab(node, path, query);
-    if (!isCurrent()) return;
-    about.replaceChildren(...[content].flat(Infinity).filter(Boolean));
-    const action = (text, onclick) => h('button', {type: 'button', onclick}, text);
-    const button = (text, kind) => action(text, () => change(kind, path, node, again));
-    const isDeletable = path !== '/' && !`${path}/`.startsWith('/zookeeper/');
-    actions.replaceChildren(...[!node.data_error && button('Change data', 'set'), node.stat.kind !== 'ephemeral' && button('Add a child', 'create'),
-      node.acl && action('Edit the ACL', () => editAcl(path, node, again)), !node.data_error && action('Export', () => exportSubtree(path)),
-      isDeletable && (node.stat.numChildren === 0 ? button('Delete', 'delete') : action('Delete recursively', () => deleteSubtree(path, again)))].filter(Boolean));
-  }).catch(async (error) => {
-    if (isEtcdPath(path) && ['NoNode', 'NoAuth'].includes(error.name)) return isCurrent() && about.replaceChildren(...etcdNotice(path));
-    if (error.name !== 'NoNode') return problem(about)(error);
-    // A deleted node has a past, and can come back.
-    const past = await history(null, path, query, again).catch(() => null);
-    if (isCurrent()) about.replaceChildren(...[h('p', {role: 'alert'}, 'This node does not exist.'), past].flat(Infinity).filter(Boolean));
+  refresh(element, async () => {
+    const [{node, content}, known, listing] = await Promise.all([
+      readNode(path, tab, query, again), asRecipe(path).catch(orElse(null)), children(path, query).catch(explained)]);
+    patch(facts, node && glance(node));
+    patch(above, known);
+    patch(about, content);
+    patch(actions, node && actionsOf(node, path, again));
+    patch(below, listing);
+  }, (error) => {
+    for (const part of [facts, above, actions, below]) patch(part);
+    patch(about, complaint(error));
   });
-  children(path, route, isCurrent, above).then((section) => isCurrent() && below.replaceChildren(section))
-    .catch((error) => error.name !== 'NoNode' && error.name !== 'NoAuth' && problem(below)(error));
-  return () => { current = false; };
+  return element;
+}
+
+// The explorer stays while the user moves between nodes, with its focus and its scroll position.
+let current = null;
+
+export function tree(view, route) {
+  if (current?.element.isConnected) {
+    current.element.nextSibling.replaceWith(details(route));
+  } else {
+    current = explorer();
+    view.replaceChildren(h('div', {class: 'browser'}, current.element, details(route)));
+  }
+  current.select(route.path);
 }

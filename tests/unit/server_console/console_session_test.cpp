@@ -105,4 +105,23 @@ TEST_CASE("a session is kept alive while it is used, and ended behind that") {
   CHECK_FALSE(visit.has_frame());
 }
 
+TEST_CASE("a refresh does not postpone the idle limit, and a request of the user does") {
+  const bool is_refresh = GENERATE(true, false);
+  ConsoleSession session("", kNow);
+  session.next_frame(kNow);
+  session.take(connected(10'000));
+  Heard heard;
+  const Instant late = kNow.plus_ms(ConsoleSession::kIdleMs);
+  if (is_refresh)
+    session.refresh({{OpCode::exists, ""}}, heard.done());
+  else
+    session.ask({{OpCode::exists, ""}}, heard.done(), late.plus_ms(-1));
+  CHECK(head_of(session.next_frame(late.plus_ms(-1))).type == static_cast<int32_t>(OpCode::exists));
+  session.take(replied(1, ErrorCode::ok));
+  CHECK(heard.times == 1);
+  session.tick(late);
+  CHECK((head_of(session.next_frame(late)).type == static_cast<int32_t>(OpCode::close_session)) ==
+        is_refresh);
+}
+
 }  // namespace paddock::console

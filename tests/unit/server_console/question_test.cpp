@@ -113,6 +113,31 @@ TEST_CASE("children are listed once, and again when their node has changed") {
   CHECK(told(changed, replies, notebook)["error"].get<std::string>() == "NoAuth");
 }
 
+TEST_CASE("a step of a search lists a bounded number of names, and reports what it cannot list") {
+  ConsoleSessionState notebook;
+  const auto with = [](int32_t children) {
+    return Reply{ErrorCode::ok, jute::encoded(client::StatResponse{stat_with(children)})};
+  };
+  const PageQuestion question = ask(
+      "listings", request("POST", {}, R"({"paths":["/leaf","/closed","/a","/huge","/gone","/large","/b"]})"));
+  Replies replies = {with(0), {ErrorCode::no_auth, ""}, with(2), with(500'001), with(1), with(5000), with(1)};
+  CHECK(question.more(replies, notebook).size() == 2);
+  replies.push_back({ErrorCode::ok, jute::encoded(client::GetChildren2Response{{"y", "x"}, stat_with(2)})});
+  replies.push_back({ErrorCode::no_node, ""});
+  CHECK(question.more(replies, notebook).empty());
+  CHECK(told(question, replies, notebook)["listings"].dump() ==
+        R"([[],{"error":"NoAuth"},["y","x"],{"error":"TooManyChildren"},{"error":"NoNode"}])");
+
+  const PageQuestion rest = ask("listings", request("POST", {}, R"({"paths":["/large","/b"]})"));
+  replies = {with(100'000), with(1)};
+  CHECK(rest.more(replies, notebook).size() == 1);
+}
+
+TEST_CASE("a request is a refresh only if it says so") {
+  CHECK_FALSE(ask("node", request("GET", {{"path", "/a"}})).is_refresh);
+  CHECK(ask("node", request("GET", {{"path", "/a"}, {"refresh", "1"}})).is_refresh);
+}
+
 TEST_CASE("ids of sessions are shown to administrators alone") {
   const PageQuestion question = ask("nodes", request("POST", {}, R"({"paths":["/a"]})"));
   const Replies replies = {{ErrorCode::ok, jute::encoded(client::StatResponse{stat_with(0, 0x1234)})}};
