@@ -35,6 +35,8 @@ class RangeReader {
   bool write(const Index& index, std::string& out, size_t limit, Budget& budget, bool cuts = false);
   // The rest of a KeyValue that was cut, or 0.
   size_t cut_bytes() const { return cut_bytes_; }
+  // No KeyValue remains, except for the rest of one that was cut.
+  bool has_begun_all() const { return written_ + (cut_bytes_ > 0 ? 1 : 0) == selected_; }
 
  private:
   enum class Phase : uint8_t { select, count, sort, measured };

@@ -216,28 +216,40 @@ Response::Progress Response::send(Outbox& outbox, CallId call, Budget& budget) {
   return is_complete ? Progress::done : Progress::more;
 }
 
-// Each piece is a message of its own, unless it continues a KeyValue. Only the last one has the header and
-// the count.
+// Each piece is a message of its own, unless it continues a KeyValue. The message with the last KeyValue has
+// the header and the count, because Kubernetes stops reading at the key that completes its page.
 Response::Progress Response::send_stream_piece(Outbox& outbox, CallId call, size_t limit, Budget& budget) {
   std::string keys;
   RangeReader& reader = readers_.front();
-  if (reader.cut_bytes() > 0) {
-    reader.write(index_, keys, std::min(limit, reader.cut_bytes()), budget, /*cuts=*/true);
-    if (!keys.empty()) outbox.continue_message(call, std::move(keys));
-    return Progress::more;
+  const size_t rest = reader.cut_bytes();
+  const bool is_complete = reader.write(index_, keys, rest > 0 ? std::min(limit, rest) : limit, budget,
+                                        /*cuts=*/rest > 0 || outbox.is_full());
+  if (keys.empty() && !is_complete) return Progress::more;
+  if (rest > 0) {
+    outbox.continue_message(call, std::move(keys));
+  } else {
+    begin_stream_message(outbox, call, keys);
   }
-  const bool is_last = reader.write(index_, keys, limit, budget, /*cuts=*/outbox.is_full());
-  if (keys.empty() && !is_last) return Progress::more;
-  const std::string_view head = is_last ? std::string_view(parts_.front().bytes) : std::string_view();
-  const std::string_view tail = is_last ? std::string_view(parts_.back().bytes) : std::string_view();
-  const size_t size = head.size() + keys.size() + tail.size();
+  if (is_complete) outbox.finish(call);
+  return is_complete ? Progress::done : Progress::more;
+}
+
+void Response::begin_stream_message(Outbox& outbox, CallId call, std::string_view keys) const {
+  const RangeReader& reader = readers_.front();
+  const bool is_last = reader.has_begun_all();
+  const std::string_view header = is_last ? std::string_view(parts_.front().bytes) : std::string_view();
+  const std::string_view count = is_last ? std::string_view(parts_.back().bytes) : std::string_view();
+  const size_t size = header.size() + keys.size() + count.size();
   std::string message;
   message.reserve(field_size(size));
   append_field_head(message, kStreamRangeResponse, size + reader.cut_bytes());
-  message.append(head).append(keys).append(tail);
+  // A KeyValue that was cut must end the piece. Protobuf allows the fields in any order.
+  if (reader.cut_bytes() > 0) {
+    message.append(header).append(count).append(keys);
+  } else {
+    message.append(header).append(keys).append(count);
+  }
   outbox.begin_message(call, field_size(size + reader.cut_bytes()), std::move(message));
-  if (is_last) outbox.finish(call);
-  return is_last ? Progress::done : Progress::more;
 }
 
 std::string Response::whole() {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/etcd/call.h"
@@ -81,6 +82,7 @@ class Response {
   const Change* take_change();
   bool write(std::string& out, size_t limit, Budget& budget, bool cuts);
   Progress send_stream_piece(Outbox& outbox, CallId call, size_t limit, Budget& budget);
+  void begin_stream_message(Outbox& outbox, CallId call, std::string_view keys) const;
 
   const Index& index_;
   const ResponseHeader header_;

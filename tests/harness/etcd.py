@@ -58,19 +58,29 @@ def etcd_program(name):
 
 
 @functools.cache
-def driver():
-    """Builds the Go client in tests/etcd/driver if it has changed, and returns its path."""
+def _go_program(name, directory):
+    """Builds the Go module in tests/etcd/`directory` if it has changed, and returns the path of its program."""
     etcd_program("etcd")  # has downloaded and compiled the libraries
     if not shutil.which("go"):
         skip("this test needs Go")
-    source = TOP / "tests/etcd/driver"
-    with _locked_cache("etcd-driver") as cache:
-        program = cache / "etcd-driver"
+    source = TOP / "tests/etcd" / directory
+    with _locked_cache(name) as cache:
+        program = cache / name
         if subprocess.run([ONLINE, "go", "mod", "download"], cwd=source, check=False).returncode != 0:
-            skip("the Go modules of etcd's client cannot be downloaded")
+            skip(f"the Go modules of {name} cannot be downloaded")
         subprocess.run([ONLINE, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "."], cwd=source,
                        env=os.environ | {"CGO_ENABLED": "0"}, check=True)
     return program
+
+
+def driver():
+    """Returns the path of the tests' Go client."""
+    return _go_program("etcd-driver", "driver")
+
+
+def kubernetes_storage():
+    """Returns the path of the program that runs Kubernetes' storage layer."""
+    return _go_program("kubernetes-storage", "kubernetes_storage")
 
 
 def run(*command, stdin="", timeout=300, **options):

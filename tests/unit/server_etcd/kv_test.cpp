@@ -226,6 +226,38 @@ TEST_CASE("streams deliver large values whole, but hold only pieces while memory
   CHECK((values == value + value));
 }
 
+TEST_CASE("the last key of a streamed page comes with the header and the count, also while memory is short") {
+  Cluster cluster({.voters = 1});
+  Node& node = cluster.leader();
+  const std::string value(GENERATE(10, 20'000, 300'000), 'x');
+  for (const char* key : {"k1", "k2", "k3", "k4"}) node.put(key, value);
+  node.put("large", std::string(700'000, 'x'));
+  if (GENERATE(false, true)) {
+    node.service().note_memory({.resident_bytes = 650 << 20, .limit_bytes = 1000 << 20, .buffer_bytes = 0});
+    node.open(Method::range, encode(RangeRequest{"large"})).is_stalled = true;
+    cluster.run();
+    REQUIRE(node.service().outbox().is_full());
+  }
+  const int64_t limit = GENERATE(1, 3, 4);
+  const RangeRequest range{.key = "k",
+                           .range_end = "l",
+                           .limit = limit,
+                           .sort_target = GENERATE(SortTarget::key, SortTarget::mod)};
+  const Exchange& page = node.call(Method::range_stream, range);
+  REQUIRE((page.is_over && page.code == GrpcCode::ok));
+  int64_t keys = 0;
+  for (const std::string& message : page.messages) {
+    const RangeResponse piece = parsed<RangeStreamResponse>(message).range_response;
+    REQUIRE_FALSE(piece.kvs.empty());
+    for (const KeyValue& kv : piece.kvs) CHECK((kv.value == value));
+    keys += std::ssize(piece.kvs);
+    CHECK(piece.header.revision == (keys == limit ? node.store().revision() : 0));
+    CHECK(piece.count == (keys == limit ? 4 : 0));
+    CHECK(piece.more == (keys == limit && limit < 4));
+  }
+  CHECK(keys == limit);
+}
+
 TEST_CASE("the quota raises NOSPACE, and a deletion with a compaction frees the space at once") {
   ClusterOptions options;
   options.service.quota_bytes = 100'000;
