@@ -83,7 +83,8 @@ void BacklogWatch::limit_upload_wait(Connection& connection, Clock::time_point n
         connection.address(),
         is_over ? "has waited for its session timeout, and its connection is closed" : "waits"));
   }
-  if (is_over) connection.leave();
+  if (is_over) return connection.leave();
+  if (limit.count() > 0 && waited >= limit / 2) connection.expedite_upload(connection.parked_at() + limit);
 }
 
 }  // namespace paddock::net

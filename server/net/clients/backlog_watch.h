@@ -10,6 +10,7 @@
 // 2. A client that has sent more than that counts as heard for as long as it takes its responses.
 // 3. So does one that waits for the FrameBudget, which is not read ahead. It may be dead, so it is closed
 //    after ClientHandler::max_upload_wait_ms(). A live client then connects again and keeps its session.
+//    Its retry would join the end of the queue, so the upload is expedited after half of that time.
 #pragma once
 
 #include <chrono>

@@ -162,6 +162,10 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool is_parked() const { return parked_ && has_session(); }
   std::chrono::steady_clock::time_point parked_at() const { return parked_at_; }
   bool awaits_frame_budget() const { return claim_.is_waiting(); }
+  // See FrameBudget::expedite(). Requires: awaits_frame_budget().
+  void expedite_upload(std::chrono::steady_clock::time_point time) {
+    owner_.large_frames().expedite(claim_, time);
+  }
   // It holds the memory for a large frame, and its client has sent nothing of it after `time`.
   bool has_stalled_upload(std::chrono::steady_clock::time_point time);
   // Call it regularly while the connection is parked, because its client may send nothing more.

@@ -1,6 +1,7 @@
 #include "server/net/clients/frame_budget.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace paddock::net {
 
@@ -18,6 +19,10 @@ void FrameBudget::request(Claim& claim, size_t bytes) {
   claim.bytes = bytes;
   waiting_.push_back(&claim);
   grant();
+}
+
+void FrameBudget::expedite(Claim& claim, Clock::time_point time) {
+  if (std::exchange(claim.gives_up_at, time) != time) grant();
 }
 
 void FrameBudget::received(Claim& claim) {
@@ -55,12 +60,20 @@ bool FrameBudget::has_turn_for(size_t bytes) const {
   return fits(granted_bytes_ - slow_bytes_, turn_bytes_) && fits(granted_bytes_, max_granted_bytes_);
 }
 
+// The first of equal claims wins, so without expedited ones it is the oldest.
+std::deque<FrameBudget::Claim*>::iterator FrameBudget::next_in_turn() {
+  if (has_expedited_last_) return waiting_.begin();
+  return std::ranges::min_element(
+      waiting_, {}, [](const Claim* claim) { return claim->gives_up_at.value_or(Clock::time_point::max()); });
+}
+
 void FrameBudget::grant() {
   const size_t reserve = std::min(turn_bytes_, kReserveBytes);
   while (!waiting_.empty()) {
-    auto next = waiting_.begin();
+    auto next = next_in_turn();
     if (has_turn_for((*next)->bytes)) {
       granted_bytes_ += (*next)->bytes;
+      has_expedited_last_ = next != waiting_.begin();
     } else {
       next = std::ranges::min_element(waiting_, {}, &Claim::bytes);
       if (reserve_bytes_ + 2 * (*next)->bytes > reserve) return;

@@ -12,6 +12,8 @@
 //    still counts against the free memory. The owner ends it if its sender is silent for 30 s.
 // 3. The smallest waiting claim may pass the others, on a reserve of up to kReserveBytes. It can take only
 //    half of what is left there, so slow senders leave room for a request that is smaller than theirs.
+// 4. Claims that cannot wait for long may be expedited. They get every second turn, in the order of their
+//    deadlines, so the others still advance at half their speed.
 #pragma once
 
 #include <chrono>
@@ -36,6 +38,8 @@ class FrameBudget {
     bool uses_reserve = false;
     size_t bytes = 0;
     std::optional<Clock::time_point> deadline;  // of its turn; set once others wait
+    // Set by expedite().
+    std::optional<Clock::time_point> gives_up_at;
 
     bool is_waiting() const { return stage == Stage::waiting; }
   };
@@ -47,6 +51,8 @@ class FrameBudget {
 
   // Requires: `claim` is empty.
   void request(Claim& claim, size_t bytes);
+  // The owner will give up on the claim at `time`. Requires: `claim` is waiting.
+  void expedite(Claim& claim, Clock::time_point time);
   // The request is complete, and counts until release(). Requires: `claim` was granted.
   void received(Claim& claim);
   // Accepts any claim.
@@ -60,6 +66,7 @@ class FrameBudget {
 
  private:
   bool has_turn_for(size_t bytes) const;
+  std::deque<Claim*>::iterator next_in_turn();
   void grant();
 
   size_t turn_bytes_;
@@ -67,6 +74,7 @@ class FrameBudget {
   size_t granted_bytes_ = 0;
   size_t slow_bytes_ = 0;  // of granted_bytes_
   size_t reserve_bytes_ = 0;
+  bool has_expedited_last_ = false;  // the last turn went to an expedited claim that has passed others
   std::deque<Claim*> waiting_;
   std::vector<Claim*> arriving_;  // that are not slow yet
 };

@@ -53,7 +53,11 @@ struct BudgetedServer : ServerFixture {
     await([&] { return frames.size() == 1; });
     return clients;
   }
-  int64_t max_upload_wait_ms(ConnectionId) override { return max_wait_ms; }
+  // The lock holder's limit grows with its wait, so that a pause of the test cannot exceed it.
+  int64_t max_upload_wait_ms(ConnectionId connection) override {
+    if (connection != lock_holder) return max_wait_ms;
+    return 10 + (std::chrono::steady_clock::now() - holder_sent_at) * 3 / std::chrono::milliseconds(2);
+  }
   void on_backlog(ConnectionId connection, bool heard, bool) override {
     if (heard) heard_from.insert(connection);
   }
@@ -71,6 +75,8 @@ struct BudgetedServer : ServerFixture {
   std::set<ConnectionId> heard_from;
   bool holds_frame = false;
   int64_t max_wait_ms = 0;
+  ConnectionId lock_holder;
+  std::chrono::steady_clock::time_point holder_sent_at;
 };
 
 }  // namespace
@@ -135,6 +141,19 @@ TEST_CASE("slow senders cannot use up the reserve, and the claims that it passes
   CHECK((!uploads.claims[3].is_waiting() && uploads.claims[4].is_waiting() && medium->is_waiting()));
   uploads.budget.release(uploads.claims[2]);
   CHECK((uploads.claims[4].is_waiting() && !medium->is_waiting()));
+}
+
+TEST_CASE("expedited claims get every second turn, and the earliest deadline goes first") {
+  Uploads uploads(100, 0);
+  for (int i = 0; i < 7; ++i) uploads.add(60);
+  uploads.budget.expedite(uploads.claims[4], uploads.now + std::chrono::seconds(3));
+  uploads.budget.expedite(uploads.claims[5], uploads.now + std::chrono::seconds(1));
+  uploads.budget.expedite(uploads.claims[6], uploads.now + std::chrono::seconds(2));
+  for (const size_t next : {0, 5, 1, 6, 2, 4, 3}) {
+    REQUIRE(uploads.claims[next].stage == FrameBudget::Stage::arriving);
+    REQUIRE(uploads.budget.granted_bytes() == 60);
+    uploads.budget.release(uploads.claims[next]);
+  }
 }
 
 TEST_CASE("claims of any size stay within the limits, and all are granted in the end") {
@@ -216,6 +235,26 @@ TEST_CASE("a frame that waits for longer than the handler allows closes its conn
   fixture.await([&] { return fixture.server->size() == 1; });
   CHECK(fixture.ended(waiter));
   CHECK_THAT(fixture.remarks.back(), Catch::Contains("has waited for its session timeout"));
+}
+
+TEST_CASE("a frame passes others after half of the time that it may wait") {
+  // The first waiter needs all memory, whereas the second fits beside the frozen client.
+  ClientServerOptions options;
+  options.large_frame_bytes = 160'000;
+  BudgetedServer fixture(options);
+  auto [frozen, first] = fixture.block_uploads();
+  fixture.write(first, framed(std::string(150'000, 'x')).substr(0, 100));
+  fixture.await([&] { return fixture.heard_from.contains(ConnectionId{2}); });
+  fixture.echo = true;
+  auto holder = fixture.connect_with_session();
+  fixture.echo = false;
+  fixture.frames.clear();
+  fixture.lock_holder = ConnectionId{3};
+  fixture.holder_sent_at = std::chrono::steady_clock::now();
+  const std::string large(85'000, 'y');
+  fixture.write(holder, framed(large));
+  fixture.await([&] { return fixture.frames.size() == 1 || fixture.server->size() < 3; });
+  CHECK(fixture.frames == std::vector{large});
 }
 
 TEST_CASE("each part of a large frame counts as a sign of life, also without a memory limit") {
