@@ -14,6 +14,10 @@ namespace {
 
 // The longest usual time between two calls of backlog() for a connection.
 constexpr int64_t kBacklogReportGapMs = 200;
+// The host reports the arrival of the parts of larger requests.
+constexpr size_t kUploadBytes = 64 << 10;
+// A ping that was stuck after an upload arrives within this time. No library pings that soon after a request.
+constexpr int64_t kStuckPingMs = 100;
 
 // The client is heard, but the service has nothing to answer: a request is still arriving, or the host holds
 // it. The client's pings cannot pass that request.
@@ -22,6 +26,15 @@ bool has_unread_request(const ClientConnection& connection, Instant now) {
   return is_idle && connection.has_unread_input && connection.stage == Stage::established &&
          connection.heard_at > connection.sent_at &&
          now < connection.heard_at.plus_ms(connection.timeout_ms / 2);
+}
+
+// Whether a ping that arrives now may have been sent during the last upload. The host may not read the
+// connection while that request waits.
+bool may_have_stuck_ping(const ClientConnection& connection, Instant now) {
+  if (connection.has_unread_input) return true;
+  if (!connection.waiting.empty() && now < connection.heard_at.plus_ms(connection.timeout_ms / 6))
+    return true;
+  return now < std::max(connection.heard_at, connection.counters.last_response).plus_ms(kStuckPingMs);
 }
 
 }  // namespace
@@ -37,6 +50,9 @@ bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view fr
       return true;
     }
     --connection.pings_owed;  // it takes its place like any other ping
+  } else if (match_early_responses(connection, 1) > 0) {
+    parts_.requests.heard(connection, now);
+    return true;
   }
   if (!is_busy(connection)) return false;
   if (!may_answer(connection, now.monotonic)) {
@@ -47,6 +63,46 @@ bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view fr
   parts_.requests.heard(connection, now);
   answer_pings(connection, now.monotonic);
   return true;
+}
+
+// Without an upload, the host has read the pings ahead, so none was stuck.
+void KeepAlive::note_request(const ClientConnection& connection, size_t bytes, Instant now) {
+  const auto early = early_responses_.find(connection.id);
+  if (early == early_responses_.end()) return;
+  if (bytes > kUploadBytes) {
+    early->second.has_upload_arrived = true;
+    // A third of the timeout, and a margin for the network.
+    early->second.expects_further_ping =
+        now > connection.sent_at.plus_ms(int64_t{connection.timeout_ms} * 5 / 12);
+  }
+  if (!early->second.has_upload_arrived) early_responses_.erase(early);
+}
+
+// Returns how many of the pings need no response.
+int32_t KeepAlive::match_early_responses(const ClientConnection& connection, int32_t pings) {
+  const auto found = early_responses_.find(connection.id);
+  if (found == early_responses_.end() || !found->second.has_upload_arrived) return 0;
+  EarlyResponses& early = found->second;
+  const int32_t matched = std::min(pings, early.unmatched);
+  early.unmatched -= matched;
+  early.has_matched = true;
+  if (matched < pings || (early.unmatched == 0 && !early.expects_further_ping)) early_responses_.erase(found);
+  return matched;
+}
+
+// A client with fewer pings than aiozk would have sent accepts unrequested responses. It may have sent its
+// ping after the last of them, and kazoo disconnects if that ping stays unanswered.
+void KeepAlive::expire_early_responses(Instant now) {
+  for (auto early = early_responses_.begin(); early != early_responses_.end();) {
+    ClientConnection* const connection = parts_.clients.find_open(early->first);
+    if (connection != nullptr && may_have_stuck_ping(*connection, now)) {
+      ++early;
+      continue;
+    }
+    if (connection != nullptr && early->second.has_matched && parts_.sessions.is_serving())
+      respond(*connection, now);
+    early = early_responses_.erase(early);
+  }
 }
 
 void KeepAlive::backlog(ClientConnection& connection, bool heard, bool remains, Now now) {
@@ -63,7 +119,7 @@ void KeepAlive::backlog(ClientConnection& connection, bool heard, bool remains, 
 void KeepAlive::backlog_pings(ClientConnection& connection, int32_t count, Now now) {
   if (connection.stage != Stage::established) return;
   connection.pings_read_ahead += count;
-  connection.pings_owed += count;
+  connection.pings_owed += count - match_early_responses(connection, count);
   answer_pings(connection, now.monotonic);
   watch(connection);
 }
@@ -75,6 +131,7 @@ void KeepAlive::watch(ClientConnection& connection) {
 void KeepAlive::tick(Now now) {
   const Zxid applied = parts_.host.state().last_applied();
   if (std::exchange(applied_, applied) != applied) applied_at_ = now.monotonic;
+  expire_early_responses(now.monotonic);
   for (const ConnectionId id : std::exchange(watched_, {})) {
     ClientConnection* const connection = parts_.clients.find_open(id);
     if (connection == nullptr) continue;
@@ -87,8 +144,10 @@ void KeepAlive::tick(Now now) {
     const Instant early = connection->sent_at.plus_ms(int64_t{connection->timeout_ms} * 2 / 5);
     const bool may_have_pinged = is_unread && connection->has_backlog && now.monotonic >= early &&
                                  connection->heard_at.plus_ms(kBacklogReportGapMs) >= early;
-    if (is_kept && (may_have_pinged || is_about_to_disconnect(*connection, now.monotonic)))
+    if (is_kept && (may_have_pinged || is_about_to_disconnect(*connection, now.monotonic))) {
       respond(*connection, now.monotonic);
+      if (is_unread) ++early_responses_[id].unmatched;
+    }
     connection->is_watched = false;
     if (is_busy(*connection) || is_unread || connection->pings_owed > 0) watch(*connection);
   }

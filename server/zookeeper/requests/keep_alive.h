@@ -12,9 +12,12 @@
 //    library that rejects such a response (aiozk) has sent a ping long before that. A client whose pings are
 //    stuck after a large request gets the same response.
 // 3. A session is renewed when bytes of its client arrive, not when a delayed request proceeds.
+// 4. Each unrequested response during an upload counts as the response to one ping that directly follows the
+//    upload. aiozk has taken it for that, and fails at a second one. Later pings get their own responses.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string_view>
 #include <vector>
 
@@ -41,6 +44,8 @@ class KeepAlive {
     connection.has_unread_input = false;
     if (!connection.has_backlog) connection.heard_at = now.monotonic;
     if (!is_busy(connection)) connection.busy_since = now.monotonic;
+    if (!early_responses_.empty() && frame.size() > RequestHead::kBytes)
+      note_request(connection, frame.size(), now.monotonic);
     return frame.size() == RequestHead::kBytes && intercept_ping(connection, frame, now);
   }
   // Call it after the frame has been passed on.
@@ -59,6 +64,14 @@ class KeepAlive {
   bool needs_read_ahead(const ClientConnection& connection, Instant now) const;
 
  private:
+  // The unrequested ping responses that a connection got while its input was unread.
+  struct EarlyResponses {
+    int32_t unmatched = 0;  // by pings
+    bool has_matched = false;
+    bool has_upload_arrived = false;
+    bool expects_further_ping = false;  // aiozk would have sent one since the last response
+  };
+
   static bool is_busy(const ClientConnection& connection) {
     return !connection.waiting.empty() || connection.braked > 0;
   }
@@ -66,6 +79,9 @@ class KeepAlive {
     return now >= since.plus_ms(connection.timeout_ms / 12);
   }
   bool intercept_ping(ClientConnection& connection, std::string_view frame, Now now);
+  void note_request(const ClientConnection& connection, size_t bytes, Instant now);
+  int32_t match_early_responses(const ClientConnection& connection, int32_t pings);
+  void expire_early_responses(Instant now);
   void watch(ClientConnection& connection);
   bool has_waited(const ClientConnection& connection, Instant now) const;
   bool is_kept_waiting(const ClientConnection& connection, Instant now) const;
@@ -76,6 +92,7 @@ class KeepAlive {
 
   const Parts parts_;
   std::vector<ConnectionId> watched_;  // may need a response before their next frame arrives
+  std::map<ConnectionId, EarlyResponses> early_responses_;
   Zxid applied_;
   Instant applied_at_;    // the tick at which `applied_` last changed
   Instant served_since_;  // in the current role
