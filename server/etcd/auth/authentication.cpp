@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -16,6 +15,7 @@
 #include "server/etcd/auth/root_setup.h"
 #include "server/etcd/auth/tokens.h"
 #include "server/insight/auth_failures.h"
+#include "server/system/overload_queue.h"
 
 namespace paddock::etcd {
 namespace {
@@ -100,7 +100,7 @@ class AuthService final : public Authentication {
   }
 
   void cancelled(CallId call) override {
-    std::erase_if(waiting_, [&](const Hashing& hashing) { return hashing.call == call; });
+    waiting_.erase_if([&](const Hashing& hashing) { return hashing.call == call; });
   }
 
   std::string_view refusal(const Caller& caller) const override {
@@ -442,15 +442,16 @@ class AuthService final : public Authentication {
              std::optional<std::string> login_address = std::nullopt) {
     if (waiting_.size() >= kMaxWaitingHashes) return Error::too_many_requests;
     if (host_.caller_of(call) != nullptr)
-      waiting_.push_back({call, std::move(work), std::move(done), std::move(login_address)});
+      waiting_.push({call, std::move(work), std::move(done), std::move(login_address)},
+                    host_.now().monotonic);
     start_hashing();
     return Error::ok;
   }
 
   void start_hashing() {
-    for (; running_ < kMaxRunningHashes && !waiting_.empty(); waiting_.pop_front()) {
+    while (running_ < kMaxRunningHashes && !waiting_.empty()) {
       ++running_;
-      Hashing& next = waiting_.front();
+      Hashing next = waiting_.pop(host_.now().monotonic);
       // The queued guesses of an address that has reached its limit must not delay other logins.
       if (next.login_address && !failures_.may_try(*next.login_address, host_.now().monotonic))
         next.work = [] { return std::string(); };
@@ -470,7 +471,7 @@ class AuthService final : public Authentication {
   insight::AuthFailures failures_;
   CertificateRules certificate_rules_;
   LoginCounters logins_;
-  std::deque<Hashing> waiting_;
+  OverloadQueue<Hashing> waiting_;
   size_t running_ = 0;
 };
 

@@ -61,19 +61,6 @@ IoThread::~IoThread() {
   stop();
 }
 
-void IoThread::run_when_idle(std::function<void()> task) {
-  idle_tasks_.push_back(std::move(task));
-  if (idle_tasks_.size() == 1) boost::asio::post(io_, [this] { run_idle_task(); });
-}
-
-// Asio looks at the sockets before it runs a handler that another handler has posted.
-void IoThread::run_idle_task() {
-  const std::function<void()> task = std::move(idle_tasks_.front());
-  idle_tasks_.pop_front();
-  if (!idle_tasks_.empty()) boost::asio::post(io_, [this] { run_idle_task(); });
-  task();
-}
-
 std::chrono::nanoseconds IoThread::cpu_time() {
   clockid_t clock{};
   if (::pthread_getcpuclockid(thread_.native_handle(), &clock) != 0) return {};

@@ -21,8 +21,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstddef>
-#include <deque>
-#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
@@ -40,20 +38,14 @@ class IoThread {
   IoThread& operator=(const IoThread&) = delete;
 
   boost::asio::io_context& io() { return io_; }
-  // Queues an expensive task. The thread runs one such task per round, after the sockets that are ready.
-  // Call it on this thread only.
-  void run_when_idle(std::function<void()> task);
   // The CPU time that the thread has used. Any thread, before stop().
   std::chrono::nanoseconds cpu_time();
   void stop();
 
  private:
-  void run_idle_task();
-
   boost::asio::io_context io_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{io_.get_executor()};
   boost::asio::steady_timer reactor_{io_};  // makes Asio open its descriptors now instead of on first use
-  std::deque<std::function<void()>> idle_tasks_;
   std::thread thread_;
 };
 

@@ -8,6 +8,7 @@
 #include "protocol/certs/java_trust.h"
 #include "server/net/peer_text.h"
 #include "server/net/tls/subject_name.h"
+#include "server/system/overload_queue.h"
 
 namespace paddock::net {
 namespace {
@@ -22,7 +23,43 @@ struct HandshakeCaller {
   std::weak_ptr<void> threads_alive;
 };
 
-// One handshake. It runs on its handshake thread, whose pending operations own it.
+class ThreadedHandshake;
+
+// The handshakes of one thread whose clients have sent a ClientHello. The thread begins one of them per
+// round, after the sockets that are ready. Only that thread uses the queue.
+class HandshakeQueue : public asio::io_context::service {
+ public:
+  static inline asio::io_context::id id;
+
+  explicit HandshakeQueue(asio::io_context& io) : service(io) {}
+
+  void add(std::shared_ptr<ThreadedHandshake> handshake) {
+    waiting_.push(std::move(handshake), steady_now());
+    schedule_turn();
+  }
+
+ private:
+  using Queue = OverloadQueue<std::shared_ptr<ThreadedHandshake>>;
+
+  static Instant steady_now() {
+    return {std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count()};
+  }
+
+  // Asio looks at the sockets before it runs a handler that another handler has posted.
+  void schedule_turn() {
+    if (waiting_.empty() || std::exchange(is_scheduled_, true)) return;
+    asio::post(get_io_context(), [this] { take_turn(); });
+  }
+
+  void take_turn();
+  void shutdown() override { waiting_.clear(); }
+
+  Queue waiting_;
+  Instant next_sweep_;
+  bool is_scheduled_ = false;
+};
+
+// One handshake. It runs on its handshake thread, whose pending operations or whose queue own it.
 class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake> {
  public:
   ThreadedHandshake(IoThread& thread, asio::io_context& loop, DetachedStream stream, HandshakeOptions options,
@@ -55,6 +92,20 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
     finish(Fault{std::move(reason), kind});
   }
 
+  // Returns whether the handshake has ended. A client that has given up in the queue is not worth a
+  // signature.
+  bool end_if_abandoned() {
+    if (caller_ && stream_->is_hung_up()) fail("closed", FaultKind::closed);
+    return !caller_;
+  }
+
+  // Its turn in the queue has come.
+  void begin() {
+    if (end_if_abandoned()) return;
+    arm_deadline();
+    step();
+  }
+
  private:
   static bool must_wait(const error_code& error) {
     return error == asio::error::would_block || error == asio::error::interrupted;
@@ -85,15 +136,7 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
       return finish(stream_->detach());
     }
     ++stage_;
-    thread_.run_when_idle([self = shared_from_this()] { self->begin(); });
-  }
-
-  // A client that has given up in the queue is not worth a signature.
-  void begin() {
-    if (!caller_) return;
-    if (stream_->is_hung_up()) return fail("closed", FaultKind::closed);
-    arm_deadline();
-    step();
+    asio::use_service<HandshakeQueue>(thread_.io()).add(shared_from_this());
   }
 
   void step() {
@@ -126,6 +169,18 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
   asio::steady_timer deadline_;
   int stage_ = 0;  // a deadline applies to the stage in which it was armed
 };
+
+void HandshakeQueue::take_turn() {
+  is_scheduled_ = false;
+  const Instant now = steady_now();
+  // The sockets of clients that have left would stay open below the newer ones, and count against the limits.
+  if (waiting_.is_long(now) && now >= next_sweep_) {
+    next_sweep_ = now.plus_ms(Queue::kLongWaitMs);
+    waiting_.erase_if([](const auto& handshake) { return handshake->end_if_abandoned(); });
+  }
+  if (!waiting_.empty()) waiting_.pop(now)->begin();
+  schedule_turn();
+}
 
 Result<DetachedStream> with_checked_address(TlsContexts& tls, DetachedStream stream,
                                             const std::string& address) {

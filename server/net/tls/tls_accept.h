@@ -7,8 +7,9 @@
 //
 // Invariants
 // 1. `done` is called once and never from within, unless the handshake is cancelled or the IoThreads stop.
-// 2. A thread continues the handshakes that it has begun before it begins another. Under overload, clients
-//    therefore complete in their order of arrival instead of timing out together.
+// 2. A thread continues the handshakes that it has begun before it begins another, so clients do not time out
+//    together. While its queue is long, it begins with the newest client (server/system/overload_queue.h),
+//    and closes the sockets of those that have left.
 // 3. The time that a client waits for the thread does not count against its timeout.
 #pragma once
 

@@ -2,6 +2,7 @@
 #include <csignal>
 #include <future>
 #include <list>
+#include <thread>
 
 #include "server/net/clients/client_server.h"
 #include "server/net/tls/tls_accept.h"
@@ -85,6 +86,8 @@ class TlsClient {
     return name;
   }
   const std::string& reason() const { return tls_->reason(); }
+  void send_garbled_hello() { socket_.send(boost::asio::buffer("\x16\xff\xff\xff\xff\xff")); }
+  void hang_up() { socket_.shutdown(Tcp::socket::shutdown_send); }
 
  private:
   ServerFixture& fixture_;
@@ -336,9 +339,45 @@ TEST_CASE("TLS: a burst of more ClientHellos than one batch starts is served com
   while (crowd.size() < 30) crowd.emplace_back(fixture, fixture.server->secure_port(), &files().client);
   fixture.until([&] { return fixture.server->handshakes() == crowd.size(); });
   for (TlsClient& client : crowd) client.shake_hands();
-  // This client is the last in the queue, and nothing else wakes the loop meanwhile.
+  // This client is the last to reach the thread, and nothing else wakes the loop meanwhile.
   CHECK(crowd.back().say_hello() == kEcho);
   for (TlsClient& client : crowd) CHECK(client.say_hello() == kEcho);
+}
+
+TEST_CASE("TLS: a long queue begins with the newest client, and drops the clients that have left") {
+  TlsWorld world;
+  ServerFixture& fixture = *world.fixture;
+  boost::asio::io_context& thread = fixture.threads.next_for_handshake().io();
+  std::list<TlsClient> crowd;
+  std::vector<size_t> ended;
+  std::vector<DetachedStream> streams;
+  Tcp::acceptor acceptor(fixture.io, Tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
+  const auto contexts = std::make_shared<TlsContexts>(fixture.io, world.options, [](std::string_view) {});
+  REQUIRE(contexts->open());
+  // With an invalid ClientHello, each handshake ends in its first turn.
+  while (crowd.size() < 5) {
+    crowd.emplace_back(fixture, acceptor.local_endpoint().port(), nullptr).send_garbled_hello();
+    Tcp::socket accepted = acceptor.accept();
+    accepted.wait(Tcp::socket::wait_read);
+    if (crowd.size() == 2) {
+      crowd.back().hang_up();
+      pollfd end{accepted.native_handle(), POLLRDHUP, 0};
+      REQUIRE(::poll(&end, 1, -1) == 1);
+    }
+    streams.push_back(Stream(std::move(accepted)).detach());
+    streams.back().secure(contexts->current().get(), TlsSession::Side::server);
+  }
+  std::promise<void> stall;
+  boost::asio::post(thread, [over = stall.get_future()] { over.wait(); });
+  for (size_t i = 0; i < streams.size(); ++i) {
+    start_handshake(fixture.threads, std::move(streams[i]), {},
+                    [&ended, i](const Result<DetachedStream>&) { ended.push_back(i); });
+  }
+  // The thread queues all handshakes, and is then busy for long enough to make the queue long.
+  boost::asio::post(thread, [] { std::this_thread::sleep_for(std::chrono::milliseconds(300)); });
+  stall.set_value();
+  fixture.until([&] { return ended.size() == streams.size(); });
+  CHECK(ended == std::vector<size_t>{1, 4, 3, 2, 0});
 }
 
 TEST_CASE("TLS: the time for a connect request begins after the wait for the handshake thread") {
