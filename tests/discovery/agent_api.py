@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`paddock agent` through its HTTP port: agent_api.py SERVER --shell PADDOCK [Basics|Keys|Services|Locks]."""
+"""`paddock agent` through its HTTP port: agent_api.py SERVER --shell PADDOCK [Basics|Keys|Services|Locks|LeakedSessions]."""
 import json
 import re
 import signal
@@ -335,6 +335,26 @@ class Services(AgentCase):
         peak_kib = int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{agent.process.pid}/status").read_text())[1])
         print(f"peak resident memory: {peak_kib / 1024:.1f} MiB")
         self.assertLess(peak_kib, 50 * 1024)
+
+
+class LeakedSessions(AgentCase):
+    SESSIONS = 6000
+
+    def test_writes_go_on_while_an_agent_ends_the_sessions_of_a_dead_host(self):
+        self.start()
+        leaking, other, client = self.agent("a", options=("--timeout", "10000")), self.agent("b"), self.client()
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda _: leaking.session(), range(self.SESSIONS)))
+        leaking.kill()
+        remaining = set()  # the numbers of sessions after each write
+
+        def write_and_count():
+            self.assertTrue(other.put("key", "value"))
+            remaining.add(client.exists("/consul/sessions").numChildren)
+            return 0 in remaining
+        self.wait_for("the end of all sessions", write_and_count, PATIENCE_S)
+        # A write that waits for all expiries sees only the first few numbers and the last few.
+        self.assertGreater(len(remaining), 10, remaining)
 
 
 class Locks(AgentCase):

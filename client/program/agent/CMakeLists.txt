@@ -4,5 +4,5 @@ paddock_room(client/program/agent
   nlohmann_json::nlohmann_json)
 paddock_room(client/program/agent/port PCH paddock_pch_asio
   LINKS client/program/agent client client/four_letter client/recipes client/program/shell protocol/base protocol/client
-  protocol/config protocol/services server/discovery server/http paddock_asio nlohmann_json::nlohmann_json)
+  protocol/config protocol/services server/discovery server/http server/system/overload_queue paddock_asio nlohmann_json::nlohmann_json)
 target_compile_definitions(client_program_agent_port PRIVATE PADDOCK_VERSION="${PROJECT_VERSION}")

@@ -111,6 +111,11 @@ struct Writer::Job {
 };
 
 void Writer::submit(Command command, Respond done) {
+  enqueue(std::move(command), std::move(done));
+  start_jobs();
+}
+
+void Writer::enqueue(Command command, Respond done) {
   const bool is_urgent = std::holds_alternative<RenewSession>(command) ||
                          std::holds_alternative<ClaimEphemeral>(command) ||
                          std::holds_alternative<LowerFences>(command);
@@ -118,13 +123,24 @@ void Writer::submit(Command command, Respond done) {
   std::string subject = subject_of(command);
   queue_.insert(place, std::make_shared<Job>(Job{std::move(command), std::move(done), std::move(subject),
                                                  monotonic_now().plus_ms(kRequestMs)}));
-  start_jobs();
 }
 
 void Writer::submit_once(Command command) {
-  const std::string subject = subject_of(command);
-  if (own_subjects_.insert(subject).second)
-    submit(std::move(command), [this, subject](const http::Response&) { own_subjects_.erase(subject); });
+  if (!own_subjects_.insert(subject_of(command)).second) return;
+  own_commands_.push(std::move(command), monotonic_now());
+  start_jobs();
+}
+
+// In a long queue the newest go first, so the lock of a holder that has just died does not wait for the rest.
+void Writer::admit_own_commands() {
+  for (; own_jobs_ < kMaxOwnJobs && !own_commands_.empty(); ++own_jobs_) {
+    Command command = own_commands_.pop(monotonic_now());
+    Respond done = [this, subject = subject_of(command)](const http::Response&) {
+      own_subjects_.erase(subject);
+      --own_jobs_;
+    };
+    enqueue(std::move(command), std::move(done));
+  }
 }
 
 // A job that is answered here keeps its lane until its requests have completed.
@@ -132,6 +148,7 @@ void Writer::tick(bool fails_all) {
   const Instant now = monotonic_now();
   const auto is_late = [&](const JobPtr& job) { return job && (fails_all || job->deadline <= now); };
   std::erase_if(first_seen_, [&](const auto& seen) { return seen.second.plus_ms(kRememberSeenMs) < now; });
+  while (fails_all && !own_commands_.empty()) own_subjects_.erase(subject_of(own_commands_.pop(now)));
   queue_.splice(queue_.end(), postponed_);
   std::vector<JobPtr> unsent;
   std::copy_if(queue_.begin(), queue_.end(), std::back_inserter(unsent), is_late);
@@ -148,6 +165,7 @@ void Writer::tick(bool fails_all) {
 }
 
 void Writer::start_jobs() {
+  admit_own_commands();
   const auto can_start = [this](const JobPtr& job) {
     return job->subject.empty() || std::none_of(lanes_.begin(), lanes_.end(), [&](const JobPtr& running) {
              return running && running->subject == job->subject;

@@ -15,6 +15,8 @@
 //    for a fence gives up its lane.
 // 4. If the shortest TTL passes during an attempt, as in a pause, an acquisition or a renewal is planned
 //    again instead of being confirmed.
+// 5. The agent's own commands wait in a queue of their own and take kMaxOwnJobs lanes at most, so the expiry
+//    of thousands of sessions delays no request.
 #pragma once
 
 #include <array>
@@ -28,12 +30,14 @@
 
 #include "client/program/agent/port/mirror.h"
 #include "client/program/agent/store.h"
+#include "server/system/overload_queue.h"
 
 namespace paddock::agent {
 
 class Writer {
  public:
   static constexpr size_t kLanes = 8;
+  static constexpr size_t kMaxOwnJobs = kLanes / 2;
   static constexpr std::string_view kKeepsConflicting = "The transaction keeps conflicting with other writes";
 
   // Both must outlive it.
@@ -42,7 +46,7 @@ class Writer {
   // `done` may submit further commands. A DeleteKeys that conflicts is answered with "false". A KeyTxn that
   // the servers cannot commit as one multi gets status 413.
   void submit(Command command, Respond done);
-  // For the agent's own commands: does nothing while an earlier one for the same subject is in flight.
+  // For the agent's own commands: does nothing while an earlier one for the same subject waits or runs.
   void submit_once(Command command);
   // Fails the commands that have taken too long, or all of them.
   void tick(bool fails_all);
@@ -51,6 +55,8 @@ class Writer {
   struct Job;
   using JobPtr = std::shared_ptr<Job>;
 
+  void enqueue(Command command, Respond done);
+  void admit_own_commands();
   void start_jobs();
   void attempt(const JobPtr& job);
   void advance(const JobPtr& job);
@@ -71,7 +77,9 @@ class Writer {
   const Layout& layout_;
   boost::asio::steady_timer retry_{zk_.executor()};
   std::list<JobPtr> postponed_;
-  std::set<std::string> own_subjects_;
+  OverloadQueue<Command> own_commands_;  // that have no job yet
+  size_t own_jobs_ = 0;
+  std::set<std::string> own_subjects_;                             // of both
   std::map<std::pair<std::string, int64_t>, Instant> first_seen_;  // delays and fences, by path and mzxid
   std::list<JobPtr> queue_;
   std::array<JobPtr, kLanes> lanes_;
