@@ -1,5 +1,7 @@
 #include "protocol/errands/stray_thread.h"
 
+#include <pthread.h>
+
 #include <csignal>
 #include <system_error>
 #include <utility>
@@ -33,7 +35,10 @@ std::thread start_thread(std::function<void()> work) {
 
 bool start_stray_thread(std::function<void()> work) {
   try {
-    start_thread(std::move(work)).detach();
+    start_thread([work = std::move(work)] {
+      ::pthread_setname_np(::pthread_self(), "paddock-task");
+      work();
+    }).detach();
     return true;
   } catch (const std::system_error&) {
     return false;

@@ -1,5 +1,6 @@
 #include "server/history/history_store.h"
 
+#include <pthread.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -208,6 +209,7 @@ bool HistoryStore::has_work() const {
 }
 
 void HistoryStore::write() {
+  ::pthread_setname_np(::pthread_self(), "paddock-history");
   lower_priority();
   Lock lock(mutex_);
   while (true) {
@@ -379,6 +381,7 @@ void HistoryStore::drop_waiting(const char* reason) {
 // --- Reading
 
 void HistoryStore::read(Lane& lane) {
+  ::pthread_setname_np(::pthread_self(), "paddock-query");
   lower_priority();
   Lock lock(mutex_);
   while (true) {

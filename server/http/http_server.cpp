@@ -1,6 +1,7 @@
 #include "server/http/http_server.h"
 
 #include <fmt/format.h>
+#include <pthread.h>
 
 #include <algorithm>
 #include <boost/asio/executor_work_guard.hpp>
@@ -213,9 +214,10 @@ boost::asio::io_context& HttpServer::context() {
   return impl_->io;
 }
 
-void HttpServer::start() {
+void HttpServer::start(const std::string& thread_name) {
   impl_->open_later();
-  impl_->thread = std::thread([impl = impl_.get()] {
+  impl_->thread = std::thread([impl = impl_.get(), thread_name] {
+    ::pthread_setname_np(::pthread_self(), thread_name.c_str());
     const auto until_stopped = boost::asio::make_work_guard(impl->io);
     impl->io.run();
   });

@@ -80,7 +80,8 @@ class HttpServer {
   static void limit_responses(size_t bytes);
   // Instead of kMostConnections. Call it before start().
   void set_max_connections(size_t count);
-  void start();
+  // `thread_name`: up to 15 characters.
+  void start(const std::string& thread_name = "paddock-http");
   // Ends the thread. After that, the owner may destroy its own timers of context().
   void stop();
   // For further work on the server's thread.

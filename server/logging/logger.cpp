@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <spdlog/async.h>
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
@@ -101,7 +102,7 @@ Status start(const Options& options) {
   }
   log_started = true;
   stderr_is_the_log = options.file.empty();
-  spdlog::init_thread_pool(kQueueLines, 1);
+  spdlog::init_thread_pool(kQueueLines, 1, [] { ::pthread_setname_np(::pthread_self(), "paddock-events"); });
   auto logger = std::make_shared<spdlog::async_logger>(
       "paddock", std::make_shared<DescriptorSink>(descriptor), spdlog::thread_pool(),
       spdlog::async_overflow_policy::overrun_oldest);

@@ -1,5 +1,7 @@
 #include "server/store/read_thread.h"
 
+#include <pthread.h>
+
 #include <chrono>
 #include <utility>
 
@@ -55,6 +57,7 @@ void ReadThread::stop() {
 }
 
 void ReadThread::run() {
+  ::pthread_setname_np(::pthread_self(), "paddock-read");
   std::unique_lock lock(mutex_);
   while (true) {
     wake_.wait(lock, [this] { return stopping_ || !tasks_.empty(); });

@@ -3,15 +3,18 @@
 
   io_threads.py SERVER [--directory DIR] [test names]
 """
+import contextlib
+import os
 import signal
 import ssl
 import sys
+import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import cases
+from harness import cases, missing
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble
 from harness.keys import Keys
@@ -80,6 +83,41 @@ class Threads(ServerCase):
         for session in sessions:
             session.close()
         self.wait_for("the threads close their sockets", lambda: metric(server, "paddock_io_thread_connections") == 0)
+
+    def test_every_thread_but_the_main_one_has_a_name(self):
+        server = self.make_server({"admin.enableServer": "true", "admin.serverPort": free_port(), "audit.enable": "true",
+                                   "paddock.etcd.port": free_port(), "paddock.discovery.httpPort": free_port(),
+                                   **metrics_settings()}).start()
+        self.assertEqual(Session(server.address).call("create", create_body("/n"))[1], 0)
+
+        def names():
+            found = {}
+            for task in Path(f"/proc/{server.pid}/task").iterdir():
+                with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has exited
+                    found[int(task.name)] = (task / "comm").read_text().strip()
+            return found
+        # A new thread has its creator's name until it runs.
+        self.wait_for("the names", lambda: [tid for tid, name in names().items() if not name.startswith("paddock-")] == [server.pid])
+        self.wait_for("the usual threads", lambda: {"paddock-log", "paddock-ckpt", "paddock-history", "paddock-http", "paddock-catalog",
+                                                    "paddock-events", "paddock-audit"} <= set(names().values()))
+        self.assertEqual(names()[server.pid], "paddockd")
+
+    def test_a_server_that_is_pinned_to_one_cpu_polls_only_on_request(self):
+        missing.require("strace")
+        cpu = min(os.sched_getaffinity(0))
+        for poll_us in None, 200:
+            with self.subTest(poll_us=poll_us):
+                trace = self.directory / f"trace-{poll_us}"
+                # The event loop yields between two polls. strace follows only the main thread.
+                wrapper = ["strace", "-D", "-e", "trace=sched_yield", "-o", trace, "taskset", "-c", str(cpu)]
+                server = self.make_server({"paddock.idlePollUs": poll_us}, wrapper=wrapper).start()
+                session = Session(server.address)
+                for _ in range(300):
+                    self.assertEqual(session.call("exists", path_body("/"))[1], 0)
+                    time.sleep(0.005)  # a loop that is never idle does not poll
+                server.kill()
+                self.wait_for("the end of the trace", lambda trace=trace: "+++" in trace.read_text())
+                self.assertEqual("sched_yield" in trace.read_text(), poll_us is not None)
 
     def test_an_event_arrives_before_a_response_that_shows_its_change(self):
         server = self.make_server(THREE_THREADS).start()

@@ -1,5 +1,7 @@
 #include "server/admin/service/audit_log.h"
 
+#include <pthread.h>
+
 #include <filesystem>
 #include <thread>
 #include <utility>
@@ -48,7 +50,10 @@ Result<AuditLog*> AuditLog::open(const AuditOptions& options) {
   auto file = AppendFile::open(options.file);
   if (!file) return make_fault("paddock.audit.file: {}", file.fault().message);
   auto* const log = new AuditLog(std::move(*file), options.user);
-  std::thread([log] { log->run(); }).detach();
+  std::thread([log] {
+    ::pthread_setname_np(::pthread_self(), "paddock-audit");
+    log->run();
+  }).detach();
   return log;
 }
 

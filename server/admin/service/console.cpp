@@ -1,5 +1,7 @@
 #include "server/admin/service/console.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
@@ -89,6 +91,7 @@ Console::Console(boost::asio::io_context& loop, const AdminSettings& settings, c
       setup_(setup_of(settings, view, etcd != nullptr)),
       tls_(std::move(tls)) {
   thread_ = std::thread([this] {
+    ::pthread_setname_np(::pthread_self(), "paddock-console");
     const auto until_stopped = boost::asio::make_work_guard(io_);
     arm();
     io_.run();

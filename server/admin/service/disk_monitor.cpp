@@ -1,5 +1,7 @@
 #include "server/admin/service/disk_monitor.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
@@ -28,6 +30,7 @@ DiskMonitor::DiskMonitor(std::string data_directory, std::string log_directory)
   };
   shared_->volumes = measure();
   std::thread([shared = shared_, measure] {
+    ::pthread_setname_np(::pthread_self(), "paddock-space");
     std::unique_lock lock(shared->mutex);
     while (true) {
       shared->changed.wait_for(lock, std::chrono::seconds(1),

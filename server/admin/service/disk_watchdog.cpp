@@ -1,5 +1,7 @@
 #include "server/admin/service/disk_watchdog.h"
 
+#include <pthread.h>
+
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
@@ -159,6 +161,7 @@ struct DiskWatchdog::Impl {
   Impl(store::Env& disk, int64_t limit_ms) : calls(limit_ms), env(disk, calls), thread([this] { run(); }) {}
 
   void run() {
+    ::pthread_setname_np(::pthread_self(), "paddock-disk");
     Wait before;
     std::unique_lock lock(mutex);
     while (!stopping.wait_for(lock, std::chrono::milliseconds(kWatchdogStepMs), [&] { return is_stopped; })) {

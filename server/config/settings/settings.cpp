@@ -3,10 +3,8 @@
 #include <openssl/evp.h>
 
 #include <algorithm>
-#include <thread>
 
 #include "server/config/apache_reading.h"
-#include "server/config/processor_quota.h"
 #include "server/config/settings/access_settings.h"
 #include "server/config/settings/discovery_settings.h"
 #include "server/config/settings/isolation_settings.h"
@@ -259,8 +257,7 @@ net::ClientServerOptions client_options(const config::Config& config, Numbers& n
 // Polling takes a processor that others cannot do without if there is only one.
 int64_t idle_poll_us(Numbers& numbers) {
   constexpr int64_t kUsualUs = 200;
-  const bool has_spare =
-      std::thread::hardware_concurrency() >= 2 && config::processor_quota().value_or(2) >= 2;
+  const bool has_spare = available_processors() >= 2;
   return numbers.get("paddock.idlePollUs", has_spare ? kUsualUs : 0, 0, 10'000);
 }
 

@@ -78,7 +78,7 @@ class CatalogServer::Impl {
         return reword_fault(opened.fault(), "paddock.discovery.httpPort: {}", opened.fault().message);
     }
     if (dns_) dns_->start();
-    http_.start();  // its thread is the catalog thread, with or without a port
+    http_.start("paddock-catalog");  // its thread is the catalog thread, with or without a port
     return ok_status();
   }
 

@@ -1,5 +1,7 @@
 #include "server/discovery/port/dns_server.h"
 
+#include <pthread.h>
+
 #include <array>
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
@@ -180,6 +182,7 @@ Status DnsServer::listen() {
 
 void DnsServer::start() {
   impl_->thread = std::thread([impl = impl_.get()] {
+    ::pthread_setname_np(::pthread_self(), "paddock-dns");
     const auto until_stopped = boost::asio::make_work_guard(impl->io);
     impl->io.run();
   });

@@ -1,5 +1,7 @@
 #include "server/main/ensemble/reconfiguration.h"
 
+#include <pthread.h>
+
 #include <chrono>
 #include <utility>
 
@@ -60,6 +62,7 @@ void Reconfiguration::write(const zab::MembershipChanged& changed) {
   const bool is_idle =
       !written_.valid() || written_.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
   auto write_files = [files = *files_, self = self_, changed, previous = std::move(written_)]() mutable {
+    ::pthread_setname_np(::pthread_self(), "paddock-task");
     if (previous.valid()) previous.get();
     const auto written =
         changed.committed ? files.commit(changed.membership, self) : files.propose(changed.membership);

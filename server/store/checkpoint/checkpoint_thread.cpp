@@ -1,5 +1,7 @@
 #include "server/store/checkpoint/checkpoint_thread.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -128,6 +130,7 @@ bool CheckpointThread::has_work() const {
 }
 
 void CheckpointThread::run() {
+  ::pthread_setname_np(::pthread_self(), "paddock-ckpt");
   std::unique_lock lock(mutex_);
   while (true) {
     sleeping_ = true;

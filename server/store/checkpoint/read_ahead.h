@@ -6,6 +6,8 @@
 // memory they have.
 #pragma once
 
+#include <pthread.h>
+
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
@@ -66,6 +68,7 @@ class ReadAhead {
   }
 
   void read() {
+    ::pthread_setname_np(::pthread_self(), "paddock-load");
     while (std::unique_ptr<Item> item = take_empty()) {
       const bool is_filled = fill_(*item);
       const std::lock_guard lock(mutex_);

@@ -1,5 +1,7 @@
 #include "server/store/checkpoint/table_merger.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <span>
 #include <utility>
@@ -78,6 +80,7 @@ void TableMerger::await_idle() {
 }
 
 void TableMerger::run() {
+  ::pthread_setname_np(::pthread_self(), "paddock-merge");
   std::unique_lock lock(mutex_);
   while (true) {
     changed_.wait(lock, [this] { return stopping_ || has_work_; });

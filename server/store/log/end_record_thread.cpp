@@ -1,5 +1,7 @@
 #include "server/store/log/end_record_thread.h"
 
+#include <pthread.h>
+
 #include <chrono>
 #include <utility>
 
@@ -40,6 +42,7 @@ void EndRecordThread::schedule(uint64_t segment) {
 }
 
 void EndRecordThread::run() {
+  ::pthread_setname_np(::pthread_self(), "paddock-log-end");
   while (true) {
     {
       std::unique_lock lock(mutex_);

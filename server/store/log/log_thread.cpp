@@ -1,5 +1,7 @@
 #include "server/store/log/log_thread.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -192,6 +194,7 @@ void LogThread::stop() {
 }
 
 void LogThread::run() {
+  ::pthread_setname_np(::pthread_self(), "paddock-log");
   std::vector<LogWork> work;
   std::unique_lock lock(mutex_);
   while (true) {

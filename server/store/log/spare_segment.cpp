@@ -1,5 +1,7 @@
 #include "server/store/log/spare_segment.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -71,6 +73,7 @@ Status SpareSegment::release() {
 }
 
 void SpareSegment::run() {
+  ::pthread_setname_np(::pthread_self(), "paddock-spare");
   std::unique_lock lock(mutex_);
   while (true) {
     changed_.wait(lock, [this] { return stopping_ || stage_ == Stage::wanted; });

@@ -1,5 +1,7 @@
 #include "server/store/scrub/scrubber.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <atomic>
 #include <mutex>
@@ -41,7 +43,10 @@ class Scrubber::Impl {
       scrubbed_at_ -= std::chrono::milliseconds(
           std::clamp<int64_t>(hooks_.clock().ms - status_.record.scrubbed_ms, 0, longest_ms));
     }
-    thread_ = std::thread([this] { run(); });
+    thread_ = std::thread([this] {
+      ::pthread_setname_np(::pthread_self(), "paddock-scrub");
+      run();
+    });
   }
 
  private:
