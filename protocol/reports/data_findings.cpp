@@ -11,7 +11,8 @@ void check_state(const ServerReport& report, const ServerFindings& out) {
     out.add(Condition::state_corrupt, Severity::critical, "wrong data in memory",
             report.is_serving() ? "serves data that fails its checksums, because no server has better data"
                                 : "has wrong data in memory, and serves no clients until it is repaired",
-            "Start all voters. If the finding stays, restore a backup. See docs/troubleshooting.md#data-corruption.");
+            "Start all voters. If the finding stays, restore a backup. See "
+            "docs/troubleshooting.md#data-corruption.");
   } else if (!report.differs_from.empty()) {
     const std::string others = fmt::format("server{} {}", report.differs_from.size() > 1 ? "s" : "",
                                            fmt::join(report.differs_from, ", "));
