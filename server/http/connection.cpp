@@ -8,6 +8,7 @@
 
 #include "server/http/worker.h"
 #include "server/net/farewell.h"
+#include "server/net/receive_buffer.h"
 
 namespace paddock::http {
 namespace {
@@ -53,7 +54,10 @@ void Connection::start() {
 }
 
 void Connection::await_input() {
-  if (closed_ || reading_ || input_ended_ || (session_ && !session_->wants_input())) return;
+  if (closed_) return;
+  if (responder_->needs_small_buffer && !std::exchange(is_capped_, true))
+    net::cap_receive_buffer(stream_.socket().native_handle());
+  if (reading_ || input_ended_ || (session_ && !session_->wants_input())) return;
   reading_ = true;
   stream_.wait_readable([self = shared_from_this()](const boost::system::error_code&) { self->read(); });
 }

@@ -142,6 +142,8 @@ class Responder {
   ThreadState& thread;
   const Limits& limits;
   const uint64_t id;      // of the connection
+  // Once it is set, the connection caps its receive buffer (server/net/receive_buffer.h).
+  bool needs_small_buffer = false;
   std::string rejection;  // why a stream was reset; not yet logged
 };
 

@@ -31,7 +31,8 @@ MemoryBudget::MemoryBudget(int64_t limit_bytes)
       read_ahead(share_of(limit_bytes, 64)),
       client_output(share_of(limit_bytes, 512)),
       history_write(share_of(limit_bytes, 256)),
-      history_caches(share_of(limit_bytes, 16)) {}
+      history_caches(share_of(limit_bytes, 16)),
+      receive_buffers(share_of(limit_bytes, 8)) {}
 
 size_t response_budget(int64_t limit_bytes, int64_t other_bytes) {
   if (limit_bytes == 0) return SIZE_MAX;

@@ -69,11 +69,14 @@ class ConnectionState final : public http::Responder {
   void resume(http::Session& session, uint32_t stream);
   etcd::CallEvent& add_event(etcd::CallEvent::Kind kind, uint32_t stream);
   void note_drained(size_t bytes);
+  // A large request has begun. It may cost the connection its large receive buffer.
+  void note_upload(bool must_wait);
 
   CallState& calls;
   const std::shared_ptr<const etcd::Caller> caller;
   size_t request_bytes = 0;
   size_t drained_bytes = 0;  // not yet reported
+  net::BufferPermits::Permit buffer_permit;
 
  private:
   RequestHead head_;

@@ -18,6 +18,7 @@
 #include "protocol/base/time.h"
 #include "protocol/etcd/call.h"
 #include "server/net/clients/frame_budget.h"
+#include "server/net/receive_buffer.h"
 
 namespace paddock::etcd::port {
 
@@ -28,6 +29,7 @@ struct PortMemory {
   std::atomic<int64_t> claimable_bytes = INT64_MAX;
   // For the buffers that no wait can bound. The threads subtract what they take, so it can be negative.
   std::atomic<int64_t> free_bytes = INT64_MAX / 2;
+  net::BufferPermits buffer_permits;
 
   void note_resize(size_t before, size_t after) {
     if (before == after) return;

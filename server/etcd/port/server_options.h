@@ -21,6 +21,7 @@ struct Limits : http::Limits {
   size_t max_incomplete_bytes = size_t{256} << 20;
   // The unsent messages of all JSON streams of one thread. Above it, a message may take several chunks.
   size_t max_json_stream_bytes = size_t{512} << 20;
+  size_t max_uncapped_uploaders = SIZE_MAX;  // the number of net::BufferPermits
 };
 
 struct ListenerOptions {

@@ -26,6 +26,7 @@
 #include "server/net/clients/frame_budget.h"
 #include "server/net/clients/output_budget.h"
 #include "server/net/clients/work_shares.h"
+#include "server/net/receive_buffer.h"
 #include "server/net/tls/tls_accept.h"
 #include "server/net/wires/socket_wire.h"
 #include "server/net/wires/wire_channel.h"
@@ -54,6 +55,9 @@ class ConnectionOwner {
   virtual void schedule_batch() = 0;
   // Not read any more until resume(); the owner asks wants_to_resume() at its own pace.
   virtual void park(std::shared_ptr<Connection> connection) = 0;
+  // So many connections are parked that the memory limit has no room for another full receive buffer.
+  virtual bool is_crowded() const = 0;
+  virtual BufferPermits::Permit take_buffer_permit() = 0;
   // Its connect request is there, and the handler awaits a service: let_in(), soon.
   virtual void await_service(std::shared_ptr<Connection> connection) = 0;
   // Its session was accepted: a parked connection may go on.
@@ -205,6 +209,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool deliver_first(jute::FrameSplitter& input);
   bool deliver_frames(jute::FrameSplitter& input, Turn& turn);
   void park();
+  void cap_input();
   void await_service();
   // Whether the frame that begins there may come in. Undecided: too little of it is there.
   enum class Admission { taken, undecided, refused };
@@ -238,6 +243,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool unread_ = false;  // parked when there was something to read
   bool has_large_buffer_ = false;  // begun_ was sized for a claimed frame that has been delivered
   bool sends_first_ = false;       // see detect_blocked_sender()
+  bool sends_much_ = false;        // its last read was large
+  bool is_capped_ = false;         // its receive buffer
   int32_t deadlines_ = 1;
   size_t deferred_bytes_ = 0;
   FrameBudget::Claim claim_;
@@ -252,6 +259,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   size_t event_bytes_ = 0;  // sent since all output was last taken
   const std::string address_;
   const std::string remote_;
+  BufferPermits::Permit buffer_permit_;
   std::unique_ptr<HandshakeHandle> handshake_;  // while negotiating
   std::shared_ptr<const ClientCertificate> certificate_;
 };

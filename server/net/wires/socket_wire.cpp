@@ -9,6 +9,8 @@
 
 #include "server/net/farewell.h"
 
+#include "server/net/receive_buffer.h"
+
 namespace paddock::net {
 namespace {
 
@@ -65,6 +67,10 @@ void SocketWire::want_input() {
   if (!stream_.is_open()) return;
   wants_input_ = true;
   if (may_have_input_ && !std::exchange(called_again_, true)) poller_.call_again(stream_.descriptor());
+}
+
+void SocketWire::cap_input() {
+  if (stream_.is_open()) cap_receive_buffer(stream_.descriptor());
 }
 
 bool SocketWire::has_input() {

@@ -42,6 +42,7 @@ class SocketWire final : public Wire, private Poller::Target {
   size_t read_some(std::span<char> space, Error& error) override;
   void want_input() override;
   bool has_input() override;
+  void cap_input() override;
   bool send(std::string&& bytes, int32_t valid_ms) override;
   bool send(std::string&& bytes, SharedParts&& shared, int32_t valid_ms) override;
   void retry_output() override;

@@ -52,6 +52,8 @@ class Wire {
   virtual size_t read_some(std::span<char> space, Error& error) = 0;
   virtual void want_input() = 0;
   virtual bool has_input() = 0;
+  // See receive_buffer.h.
+  virtual void cap_input() = 0;
 
   // Writes or queues the bytes. Returns false if the connection is broken. If another thread gets to write
   // them only after `valid_ms`, it closes the connection instead; 0 means no limit.

@@ -33,6 +33,7 @@ struct WireMessage {
     send_large,  // the same for the next of the batch's `large` outputs
     retry,       // Wire::retry_output()
     credit,      // the worker may read `count` more bytes
+    cap_input,   // Wire::cap_input()
     confirm,     // from now on, report all output that the socket takes
     part,        // if `flag` (whatever comes) is set, or the loop has consumed all input: `count` bytes
     close,       // `count`: the Wire::Ending

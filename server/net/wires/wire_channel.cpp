@@ -190,6 +190,10 @@ void RelayWire::widen_window(size_t bytes) {
   extra_window_ = bytes;
 }
 
+void RelayWire::cap_input() {
+  if (channel_ != nullptr) channel_->stage({.kind = MessageKind::cap_input, .slot = slot_});
+}
+
 void RelayWire::want_input() {
   if (channel_ == nullptr) return;
   wants_input_ = true;

@@ -96,6 +96,7 @@ class RelayWire final : public Wire {
   size_t read_some(std::span<char> space, Error& error) override;
   void want_input() override;
   bool has_input() override { return !unread_.empty(); }
+  void cap_input() override;
   bool send(std::string&& bytes, int32_t valid_ms) override { return send(std::move(bytes), {}, valid_ms); }
   bool send(std::string&& bytes, SharedParts&& shared, int32_t valid_ms) override;
   void retry_output() override;

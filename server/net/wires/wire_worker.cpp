@@ -30,6 +30,7 @@ class WireWorker::Socket final : public WireListener {
   }
 
   void retry() { wire_.retry_output(); }
+  void cap_input() { wire_.cap_input(); }
 
   void grant(size_t credit) {
     credit_ += credit;
@@ -153,6 +154,9 @@ void WireWorker::execute(WireBatch& batch) {
         break;
       case Kind::credit:
         socket->grant(message.count);
+        break;
+      case Kind::cap_input:
+        socket->cap_input();
         break;
       case Kind::confirm:
         socket->confirm();
