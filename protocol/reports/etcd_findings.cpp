@@ -11,7 +11,7 @@ void check_etcd(const ServerReport& report, const ServerFindings& out) {
   if (!report.etcd) return;
   const auto& [size, quota, has_alarm, problem, memory, is_corrupt, joining] = *report.etcd;
   const double share = quota > 0 ? static_cast<double>(size) / static_cast<double>(quota) : 0;
-  const bool is_short_of_memory = report.is_memory_full || check_etcd_memory(memory, out);
+  const bool is_short_of_memory = report.is_memory_full || check_etcd_memory(report, memory, out);
   if (has_alarm && !is_short_of_memory && !report.full_disk) {
     out.add_replicated(
         Condition::etcd_space, Severity::critical, "etcd alarm NOSPACE",

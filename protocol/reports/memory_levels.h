@@ -34,7 +34,8 @@ inline constexpr int64_t kEtcdWatchers = 73;
 inline constexpr int64_t kClientsBesideEtcd = 73;
 // The server raises NOSPACE, which stops etcd's writes on all servers.
 inline constexpr int64_t kEtcdFull = 75;
-// ZooKeeper clients whose unsent responses take the memory are disconnected.
+// ZooKeeper clients whose unsent responses take the memory are disconnected. If watches take it, the
+// connections that hold very many get no new ones.
 inline constexpr int64_t kClients = 80;
 // The heap is trimmed to make room for the change history.
 inline constexpr int64_t kTrimForHistory = 80;
@@ -42,6 +43,8 @@ inline constexpr int64_t kTrimForHistory = 80;
 inline constexpr int64_t kFull = 85;
 // etcd's small calls are refused.
 inline constexpr int64_t kEtcdSmallCalls = 90;
+// If watches take the memory, only the connections that hold hardly any get new ones.
+inline constexpr int64_t kAllWatches = 90;
 // The change history stops recording.
 inline constexpr int64_t kHistoryPause = 92;
 // The change history drops the changes that wait for its disk.
@@ -63,7 +66,8 @@ static_assert(kBuffers <= kEtcdRecovered && kWarning <= kEtcdRecovered && kEtcdR
 static_assert(kClientsBesideEtcd <= kClients && kClients < kFull,
               "one client must not stop the writes of the others");
 static_assert(kEtcdFull < kFull, "etcd's keyspace must leave room for ZooKeeper's writes");
-static_assert(kFull < kEtcdSmallCalls, "a full server must still serve etcd's reads and deletions");
+static_assert(kFull < kEtcdSmallCalls && kFull < kAllWatches,
+              "a full server must still serve reads, watches and deletions");
 static_assert(kTrimForHistory < kFull && kFull < kHistoryPause, "a full server must still record deletions");
 static_assert(kHistoryPause < kHistoryDrop && kHistoryDrop < kLastResort && kLastResort < 100,
               "the history must give up its memory before it causes a refusal");
@@ -71,6 +75,11 @@ static_assert(kHistoryPause < kHistoryDrop && kHistoryDrop < kLastResort && kLas
 // A level in bytes.
 constexpr int64_t bytes_at(int64_t level, int64_t limit_bytes) {
   return limit_bytes / 100 * level;
+}
+
+// Whether watches of this size count as a cause of a shortage. `limit_bytes` 0: there is no limit.
+constexpr bool is_large_share(int64_t watch_bytes, int64_t limit_bytes) {
+  return limit_bytes > 0 && watch_bytes > limit_bytes / 16;
 }
 
 constexpr int64_t clients_level(bool has_keyspace) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "protocol/reports/memory_levels.h"
 #include "protocol/reports/rules.h"
 
 namespace paddock::reports {
@@ -11,43 +12,69 @@ namespace {
 
 constexpr double kDiskCritical = 0.03;
 constexpr int64_t kAmpleDiskBytes = int64_t{16} << 30;  // enough, however large the disk is
-constexpr double kMemoryWarning = 0.7;                  // writes are refused from 85 %
-constexpr double kEtcdMemoryWarning = 0.65;             // etcd's from 75 %
+
+bool reaches(int64_t level, int64_t used_bytes, int64_t limit_bytes) {
+  return limit_bytes > 0 && used_bytes >= memory_levels::bytes_at(level, limit_bytes);
+}
 
 bool has_little_memory(const ServerReport::EtcdMemory& memory) {
-  return memory.limit_bytes > 0 && static_cast<double>(memory.resident_bytes) >=
-                                       kEtcdMemoryWarning * static_cast<double>(memory.limit_bytes);
+  return reaches(memory_levels::kEtcdWarning, memory.resident_bytes, memory.limit_bytes);
+}
+
+// The end of a sentence about a shortage. Empty if watches are not among its causes.
+std::string watches_clause(const ServerReport& report) {
+  if (!report.watches) return "";
+  const auto& [bytes, count, address] = *report.watches;
+  return fmt::format("; watches take {} MiB, and {} holds {} watches", bytes >> 20,
+                     address.empty() ? "one client" : "the client at " + address, count);
+}
+
+// Deleting data is no remedy if watches take most of the memory.
+std::string memory_remedy(const ServerReport& report, int64_t used_bytes, const std::string& for_data) {
+  if (!report.watches) return for_data;
+  const char* const client = report.watches->largest_address.empty()
+                                 ? "the client that `paddock health` names to an administrator"
+                                 : "that client";
+  return fmt::format("Restart {}, and make it remove the watches that it no longer needs. {}", client,
+                     report.watches->bytes > used_bytes / 2
+                         ? "If it needs them all, raise paddock.maxMemoryMiB and the container's limit."
+                         : for_data);
 }
 
 }  // namespace
 
 void check_memory(const ServerReport& report, const ServerFindings& out) {
-  const std::string remedy =
+  const std::string remedy = memory_remedy(
+      report, report.memory ? report.memory->used_bytes : 0,
       "Delete nodes, delete and compact etcd keys, or raise the limit: the lower of paddock.maxMemoryMiB and "
-      "the container's.";
+      "the container's.");
   if (report.is_memory_full) {
     return out.add(Condition::memory_limit, Severity::critical, "memory limit reached",
-                   "has reached its memory limit, and refuses writes that add data", remedy);
+                   "has reached its memory limit, and refuses writes that add data" + watches_clause(report),
+                   remedy);
   }
   // With an etcd keyspace, check_etcd_memory() has warned earlier.
   if (!report.memory || (report.etcd && has_little_memory(report.etcd->memory))) return;
   const auto [used, limit] = *report.memory;
-  if (limit <= 0 || static_cast<double>(used) < kMemoryWarning * static_cast<double>(limit)) return;
-  out.add(Condition::low_memory, Severity::warning, "little memory left",
-          fmt::format("uses {} MiB of its memory limit of {} MiB, and refuses writes that add data from 85 %",
-                      used >> 20, limit >> 20),
-          remedy);
+  if (!reaches(memory_levels::kWarning, used, limit)) return;
+  out.add(
+      Condition::low_memory, Severity::warning, "little memory left",
+      fmt::format("uses {} MiB of its memory limit of {} MiB, and refuses writes that add data from {} %{}",
+                  used >> 20, limit >> 20, memory_levels::kFull, watches_clause(report)),
+      remedy);
 }
 
-bool check_etcd_memory(const ServerReport::EtcdMemory& memory, const ServerFindings& out) {
-  const std::string remedy =
+bool check_etcd_memory(const ServerReport& report, const ServerReport::EtcdMemory& memory,
+                       const ServerFindings& out) {
+  const std::string for_data =
       "Delete etcd keys and compact the keyspace, or raise paddock.maxMemoryMiB and the memory of the "
       "container or machine.";
+  const std::string remedy = memory_remedy(report, memory.resident_bytes, for_data);
   const std::string use = fmt::format("{} MiB of its memory limit of {} MiB", memory.resident_bytes >> 20,
                                       memory.limit_bytes >> 20);
   if (memory.is_near_limit) {
     out.add(Condition::etcd_space, Severity::critical, "near its memory limit",
-            fmt::format("uses {}, so etcd writes are refused", use), remedy);
+            fmt::format("uses {}, so etcd writes are refused{}", use, watches_clause(report)), remedy);
     return true;
   }
   if (!memory.alarmed_by.empty()) {
@@ -55,12 +82,12 @@ bool check_etcd_memory(const ServerReport::EtcdMemory& memory, const ServerFindi
                                             fmt::join(memory.alarmed_by, ", "));
     out.add_replicated(Condition::etcd_space, Severity::critical, "etcd alarm NOSPACE of " + servers,
                        fmt::format("etcd writes are refused because of the memory limit of {}.", servers),
-                       remedy + " If that server is down, `etcdctl alarm disarm` clears its alarm.");
+                       for_data + " If that server is down, `etcdctl alarm disarm` clears its alarm.");
     return true;
   }
   if (has_little_memory(memory)) {
     out.add(Condition::etcd_space, Severity::warning, "little memory left for etcd keys",
-            fmt::format("uses {}, and will soon refuse etcd writes", use), remedy);
+            fmt::format("uses {}, and will soon refuse etcd writes{}", use, watches_clause(report)), remedy);
   }
   return false;
 }

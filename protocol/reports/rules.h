@@ -84,7 +84,8 @@ ServerRule check_state, check_storage, check_history;
 // resource_findings.cpp
 ServerRule check_memory, check_disk;
 // Returns true if memory is the reason why the server refuses etcd writes.
-bool check_etcd_memory(const ServerReport::EtcdMemory& memory, const ServerFindings& out);
+bool check_etcd_memory(const ServerReport& report, const ServerReport::EtcdMemory& memory,
+                       const ServerFindings& out);
 // etcd_findings.cpp
 ServerRule check_etcd;
 // access_findings.cpp

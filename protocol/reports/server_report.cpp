@@ -95,6 +95,8 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.restoring = value_of(text, "Restoring: ") == "true";
   if (const auto limit = count_of(text, "Memory limit: "))
     report.memory = {count_of(text, "Memory used: ").value_or(0), *limit};
+  if (const auto bytes = count_of(text, "Watch memory: "))
+    report.watches = {*bytes, count_of(text, "Watches of one client: ").value_or(0)};
   report.is_memory_full = value_of(text, "Memory full: ") == "true";
   report.is_disk_low = value_of(text, "Disk low: ") == "true";
   report.full_disk = count_of(text, "Disk full on: ");
@@ -208,6 +210,10 @@ std::string more_of_srvr_text(const ServerReport& report) {
   if (report.memory) {
     line("Memory used", report.memory->used_bytes);
     line("Memory limit", report.memory->limit_bytes);
+  }
+  if (report.watches) {
+    line("Watch memory", report.watches->bytes);
+    line("Watches of one client", report.watches->largest_count);
   }
   if (report.is_memory_full) line("Memory full", true);
   if (report.is_disk_low) line("Disk low", true);

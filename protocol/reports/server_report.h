@@ -59,6 +59,12 @@ struct ServerReport {
     int64_t used_bytes = 0;
     int64_t limit_bytes = 0;
   };
+  // ZooKeeper's watches, if memory is short and they take a large share of it.
+  struct Watches {
+    int64_t bytes = 0;
+    int64_t largest_count = 0;      // of the connection whose watches take the most
+    std::string largest_address{};  // not in the text, which anyone may read; empty: unknown
+  };
   // The memory of the process, as it limits the etcd keyspace.
   struct EtcdMemory {
     int64_t resident_bytes = 0;
@@ -116,6 +122,7 @@ struct ServerReport {
   std::optional<HungDisk> hung_disk;
   std::optional<int64_t> resident_bytes;
   std::optional<Memory> memory;      // nothing: there is no limit
+  std::optional<Watches> watches;
   bool is_dedicated_leader = false;  // it leads and accepts no clients (leaderServes=no)
   bool drained = false;
   bool restoring = false;

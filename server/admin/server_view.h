@@ -128,6 +128,8 @@ class ServerView {
     return list;
   }
   virtual zookeeper::WatchCounts watch_counts() const = 0;
+  // The connection whose watches take the most memory. Nothing: there is no watch.
+  virtual std::optional<zookeeper::Watcher> largest_watcher() const { return std::nullopt; }
   virtual replica::DigestStatus digests() const = 0;
   virtual replica::HistoryStatus history() const = 0;
   virtual Settings settings() const = 0;

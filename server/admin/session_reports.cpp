@@ -18,6 +18,7 @@ Json session_object(const ServerView::Connection& connection) {
   if (const auto& shown = connection.certificate)
     certificate = {{"subject", shown->subject}, {"issuer", shown->issuer}, {"expires_ms", shown->expires_ms}};
   return {{"session", connection.status.session.value},
+          {"address", connection.remote.substr(connection.remote.starts_with('/') ? 1 : 0)},
           {"user", connection.status.user},
           {"certificate", std::move(certificate)}};
 }
@@ -37,7 +38,12 @@ Report report_sessions(const ServerView& view, const http::Target& asked, const 
     return refusal_of("the users of sessions are shown only to administrators and readers");
   const auto from = parse_number(asked.parameter("from").value_or("0"));
   if (!from || *from < 0) return refusal_of("from must be the field next of an earlier reply");
-  return [connections = view.connections(), own, from = static_cast<uint64_t>(*from),
+  std::vector<ServerView::Connection> all = view.connections();
+  if (asked.parameter("most_watches") == "true") {
+    const std::optional<zookeeper::Watcher> largest = view.largest_watcher();
+    std::erase_if(all, [&](const auto& each) { return !largest || each.status.id != largest->connection; });
+  }
+  return [connections = std::move(all), own, from = static_cast<uint64_t>(*from),
           only_first = asked.parameter("first_to_expire") == "true"] {
     std::vector<ServerView::Connection> listed;
     for (const ServerView::Connection& each : connections) {

@@ -102,9 +102,9 @@ bool EtcdPort::has_keyspace() const {
   return service_.store().has_root();
 }
 
-void EtcdPort::note_memory(etcd::MemoryUse use) {
+void EtcdPort::note_memory(etcd::MemoryUse use, int64_t socket_bytes) {
   if (!has_keyspace()) return;
-  if (server_) server_->limit_memory(use.buffer_bytes, use.room_below(memory_levels::kUploads));
+  if (server_) server_->limit_memory(use.buffer_bytes, use.room_below(memory_levels::kUploads), socket_bytes);
   const bool is_near = service_.note_memory(use);
   if (!std::exchange(was_near_memory_limit_, is_near) && is_near)
     logging::warn("etcd_memory_limit", {{"bytes", use.resident_bytes}, {"limit", use.limit_bytes}});

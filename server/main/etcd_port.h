@@ -32,7 +32,7 @@ class EtcdPort final : public FrontEndPort {
   // The client address of each refusal for lack of memory since the last call.
   std::vector<std::string> take_refused();
   // Call it after each measurement.
-  void note_memory(etcd::MemoryUse use);
+  void note_memory(etcd::MemoryUse use, int64_t socket_bytes);
   // Must be called before start().
   void serve_metrics(const EtcdMetrics::Sources& sources);
 

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "protocol/reports/memory_levels.h"
 #include "server/http/http_server.h"
 
 namespace paddock {
@@ -24,6 +25,13 @@ MemoryGuard::MemoryGuard(Parts parts) : parts_(std::move(parts)), timer_(parts_.
 void MemoryGuard::describe(reports::ServerReport& report) const {
   if (const int64_t limit = gauge_.enforced_limit_bytes(); limit > 0)
     report.memory = {gauge_.committed_bytes(), limit};
+  const auto watch_bytes = static_cast<int64_t>(parts_.zookeeper.watch_bytes());
+  if (!memory_levels::is_large_share(watch_bytes, gauge_.limit_bytes())) return;
+  // Health needs them only for a warning, and the search visits all connections.
+  if (gauge_.committed_bytes() < memory_levels::bytes_at(memory_levels::kEtcdWarning, gauge_.limit_bytes()))
+    return;
+  if (const auto largest = parts_.zookeeper.largest_watcher())
+    report.watches = {watch_bytes, static_cast<int64_t>(largest->watches)};
 }
 
 void MemoryGuard::begin_batch(Now now) {
@@ -68,10 +76,12 @@ void MemoryGuard::measure(Instant now) {
   const znode::Tree& tree = parts_.replica.state().tree();
   const MemoryGauge::Contents contents{
       tree.data_bytes() + kNodeBytesInTree * static_cast<int64_t>(tree.node_count()),
-      static_cast<int64_t>(history_bytes), parts_.etcd.has_keyspace(), reserve_for_ephemerals(tree)};
+      static_cast<int64_t>(history_bytes), parts_.etcd.has_keyspace(), reserve_for_ephemerals(tree),
+      static_cast<int64_t>(parts_.zookeeper.watch_bytes())};
   if (!gauge_.update(now, contents)) return;
   max_backlog_bytes_ = MemoryBudget(gauge_.enforced_limit_bytes()).disk_backlog;
   parts_.replica.set_short_of_memory(gauge_.refuses_growth());
+  parts_.zookeeper.limit_watches(gauge_.max_watches_per_connection(), gauge_.enforced_limit_bytes());
   if (parts_.history != nullptr && gauge_.must_drop_history()) parts_.history->drop_for_memory();
   share_free_memory();
   compactor_.check(gauge_.data_bytes() + contents.reserved_bytes, gauge_.limit_bytes());
@@ -79,20 +89,22 @@ void MemoryGuard::measure(Instant now) {
 
 void MemoryGuard::share_free_memory() {
   const int64_t limit = gauge_.limit_bytes();
-  const size_t buffer_bytes = buffer_budget(limit, gauge_.data_bytes());
-  parts_.etcd.note_memory({gauge_.data_bytes(), limit, buffer_bytes});
+  const int64_t socket_bytes = gauge_.socket_bytes();
+  const size_t buffer_bytes = buffer_budget(limit, gauge_.data_bytes() + socket_bytes);
+  parts_.etcd.note_memory({gauge_.data_bytes(), limit, buffer_bytes}, socket_bytes);
   http::HttpServer::limit_responses(buffer_bytes);
-  parts_.clients.limit_uploads(upload_room(limit, gauge_.committed_bytes()));
+  parts_.clients.limit_uploads(upload_room(limit, gauge_.committed_bytes() + socket_bytes));
 
   const size_t response_bytes = parts_.clients.response_bytes();
-  const int64_t other_bytes = gauge_.data_bytes() - static_cast<int64_t>(response_bytes);
+  const int64_t other_bytes = gauge_.data_bytes() + socket_bytes - static_cast<int64_t>(response_bytes);
   const size_t ceiling =
       response_ceiling(gauge_.enforced_limit_bytes(), other_bytes, parts_.etcd.has_keyspace());
   parts_.clients.limit_responses(response_budget(limit, other_bytes), ceiling);
   parts_.zookeeper.limit_changed_values(ceiling > 0 ? ceiling : SIZE_MAX);
 
   const auto list_bytes = static_cast<int64_t>(parts_.zookeeper.list_cache_bytes());
-  parts_.zookeeper.limit_list_cache(list_cache_budget(limit, gauge_.committed_bytes() - list_bytes));
+  parts_.zookeeper.limit_list_cache(
+      list_cache_budget(limit, gauge_.committed_bytes() + socket_bytes - list_bytes));
 }
 
 // The end of a session deletes any number of nodes in one step, which cannot wait. Its delta names them all

@@ -1,8 +1,8 @@
 // MemoryGuard keeps the process below its memory limit while clients write. It tells the front ends when to
 // refuse growth (server/system/memory_gauge.h), gives the change history its room, and delays writes while
 // the disks are behind (server/system/memory_budget.h). Without a limit it does none of this. It also fits
-// the buffers of all ports and the cached child lists to the free memory, and compacts the tree after
-// deletions.
+// the buffers of all ports and the cached child lists to the free memory, bounds ZooKeeper's watches, and
+// compacts the tree after deletions.
 //
 // Owner: Host. Threads: the loop thread.
 //

@@ -113,6 +113,17 @@ int64_t control_group_memory_limit(const std::string& root) {
   return lowest;
 }
 
+// A group without the memory controller has no statistics, and the next one above it is charged.
+int64_t control_group_socket_bytes(const std::string& root) {
+  const fs::path top = root;
+  const std::string membership = config::text_of_kernel_file(top / "proc/self/cgroup");
+  for (const fs::path& group : config::control_groups(top / "sys/fs/cgroup", membership, "memory")) {
+    const std::string details = config::text_of_kernel_file(group / "memory.stat");
+    if (!details.empty()) return size_named(details, "sock").value_or(0);
+  }
+  return 0;
+}
+
 int64_t machine_memory(const std::string& root) {
   return meminfo_bytes(root, "MemTotal:");
 }

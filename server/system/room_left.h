@@ -19,6 +19,10 @@ int64_t memory_left(const std::string& root, int64_t own_bytes);
 // The lowest memory limit of the process's control groups, in bytes. INT64_MAX: there is none.
 int64_t control_group_memory_limit(const std::string& root = "/");
 
+// The memory of the sockets in the process's own control group, in bytes. 0 with the first version of control
+// groups, where sockets do not count against the limit.
+int64_t control_group_socket_bytes(const std::string& root = "/");
+
 // The physical memory, in bytes. INT64_MAX: not known.
 int64_t machine_memory(const std::string& root = "/");
 

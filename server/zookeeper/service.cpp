@@ -361,6 +361,18 @@ void Service::limit_changed_values(size_t bytes) {
   impl_->clients.set_max_changed_bytes(bytes);
 }
 
+size_t Service::watch_bytes() const {
+  return impl_->watches.bytes();
+}
+
+std::optional<Watcher> Service::largest_watcher() const {
+  return impl_->reads.largest_watcher();
+}
+
+void Service::limit_watches(size_t per_connection, int64_t memory_limit_bytes) {
+  impl_->reads.limit_watches(per_connection, memory_limit_bytes);
+}
+
 bool Service::is_keeper_client(ConnectionId connection) const {
   const ClientConnection* const found = impl_->clients.find(connection);
   return found != nullptr && found->dialect == Dialect::keeper;

@@ -78,6 +78,12 @@ class Service {
   void limit_list_cache(size_t bytes);
   // The memory that is free for values that change before they are sent. SIZE_MAX: there is no limit.
   void limit_changed_values(size_t bytes);
+  // The memory of all watches, and the connection that holds most of it. The latter visits all connections.
+  size_t watch_bytes() const;
+  std::optional<Watcher> largest_watcher() const;
+  // Memory is short, so a connection that holds this many watches gets no new one. It can still restore its
+  // watches after a reconnect. SIZE_MAX ends that. A refusal logs `memory_limit_bytes`.
+  void limit_watches(size_t per_connection, int64_t memory_limit_bytes);
   // Whether the connection may send a multiRead above jute.maxbuffer.
   bool is_keeper_client(ConnectionId connection) const;
   // Whether a frame of `bytes` fits the budget for large requests.

@@ -62,6 +62,17 @@ size_t WatchIndex::count_of(ConnectionId connection) const {
   return found == kNoCell ? 0 : connections_[found].count;
 }
 
+size_t WatchIndex::path_bytes_of(ConnectionId connection) const {
+  const uint32_t found = find_connection(connection);
+  return found == kNoCell ? 0 : connections_[found].path_bytes;
+}
+
+size_t WatchIndex::bytes() const {
+  constexpr size_t kBucketBytes = sizeof(uint32_t);
+  return linked_watches_ * sizeof(Watch) + watches_by_key_.size() * kBucketBytes +
+         paths() * (sizeof(Path) + kBucketBytes) + name_bytes_;
+}
+
 size_t WatchIndex::count_on(WatchModes modes, std::string_view path) const {
   const uint32_t found = find_path(path);
   if (found == kNoCell || (modes == kRecursiveWatch && paths_[found].first_recursive == kNoCell)) return 0;
@@ -134,6 +145,7 @@ uint32_t WatchIndex::add_path(std::string_view name, uint32_t hash) {
   const uint32_t index = paths_.allocate();
   paths_[index].hash = hash;
   paths_[index].name.assign(name);
+  name_bytes_ += paths_[index].name.heap_bytes();
   paths_by_name_.insert(index);
   return index;
 }
@@ -155,6 +167,7 @@ void WatchIndex::insert(uint32_t path, uint32_t connection, WatchModes modes) {
   watch.next_of_connection = std::exchange(connections_[connection].first, index);
   if (watch.next_of_connection != kNoCell) watches_[watch.next_of_connection].prev_of_connection = index;
   ++connections_[connection].count;
+  connections_[connection].path_bytes += paths_[path].name.view().size();
   ++linked_watches_;
   if (paths_[path].unindexed == kNoCell) {
     paths_[path].unindexed = index;
@@ -180,8 +193,10 @@ void WatchIndex::erase(uint32_t index) {
   } else {
     watches_by_key_.erase(index);
   }
+  connections_[watch.connection].path_bytes -= paths_[watch.path].name.view().size();
   unlink_from_path(watch);
   if (paths_[watch.path].count == 0) {
+    name_bytes_ -= paths_[watch.path].name.heap_bytes();
     paths_by_name_.erase(watch.path);
     paths_.release(watch.path);
   }

@@ -63,6 +63,9 @@ class WatchIndex {
   size_t paths() const { return paths_by_name_.size(); }
   size_t connections() const { return connections_by_id_.size(); }
   size_t count_of(ConnectionId connection) const;
+  // As those of Watches.
+  size_t bytes() const;
+  size_t path_bytes_of(ConnectionId connection) const;
   // As Watches::for_each_data().
   size_t for_each(size_t first, size_t paths,
                   const std::function<void(std::string_view path, ConnectionId)>& visit) const;
@@ -112,6 +115,8 @@ class WatchIndex {
     // Requires: it is empty.
     void assign(std::string_view text);
     std::string_view view() const { return {size_ > bytes_.size() ? allocated() : bytes_.data(), size_}; }
+    // The memory that it has allocated, with the allocator's own.
+    size_t heap_bytes() const { return size_ > bytes_.size() ? size_t{size_} + 16 : 0; }
 
    private:
     char* allocated() const;
@@ -146,6 +151,7 @@ class WatchIndex {
     uint32_t hash() const { return cell_hash(id.value); }
 
     ConnectionId id;
+    size_t path_bytes = 0;
     uint32_t hash_next = kNoCell;
     uint32_t first = kNoCell;
     uint32_t count = 0;
@@ -181,6 +187,7 @@ class WatchIndex {
   std::vector<uint32_t> dropped_;  // connections; only sweep() releases them, even if they have no watch left
   size_t linked_watches_ = 0;
   size_t dropped_watches_ = 0;
+  size_t name_bytes_ = 0;  // the sum of Name::heap_bytes()
   size_t recursive_count_ = 0;
   std::array<uint32_t, kLengthClasses> recursive_by_length_{};  // of the path, modulo the size
 };

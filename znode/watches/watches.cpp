@@ -327,4 +327,12 @@ size_t Watches::count_of(ConnectionId connection) const {
   return impl_->data.count_of(connection) + impl_->child.count_of(connection);
 }
 
+size_t Watches::bytes() const {
+  return impl_->data.bytes() + impl_->child.bytes();
+}
+
+size_t Watches::path_bytes_of(ConnectionId connection) const {
+  return impl_->data.path_bytes_of(connection) + impl_->child.path_bytes_of(connection);
+}
+
 }  // namespace paddock::znode

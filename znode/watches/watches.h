@@ -93,6 +93,10 @@ class Watches {
   Counts data_counts() const;
   size_t count() const;  // both tables, as the watch_count metric
   size_t count_of(ConnectionId connection) const;
+  // About the memory of all watches, including those that work() has yet to free.
+  size_t bytes() const;
+  // The size of the paths that the connection watches, whether or not others watch them too.
+  size_t path_bytes_of(ConnectionId connection) const;
 
  private:
   struct Impl;

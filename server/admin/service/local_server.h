@@ -46,6 +46,9 @@ class LocalServer final : public admin::ServerView {
   zookeeper::DumpStatus dump() const override;
   size_t some_watches(size_t first, size_t paths, zookeeper::WatchList& list) const override;
   zookeeper::WatchCounts watch_counts() const override { return parts_.zookeeper.watch_counts(); }
+  std::optional<zookeeper::Watcher> largest_watcher() const override {
+    return parts_.zookeeper.largest_watcher();
+  }
   replica::DigestStatus digests() const override { return parts_.replica.digests(); }
   replica::HistoryStatus history() const override { return parts_.replica.history(); }
   Settings settings() const override;

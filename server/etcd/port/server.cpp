@@ -154,11 +154,11 @@ void Server::receive(size_t lane, WorkerReport& report) {
   lanes_[lane].worker->acknowledge(report.weight);
 }
 
-void Server::limit_memory(size_t budget_bytes, int64_t free_bytes) {
+void Server::limit_memory(size_t budget_bytes, int64_t free_bytes, int64_t socket_bytes) {
   // Half, so that requests wait before a fixed limit refuses them.
   memory_->budget_bytes = std::min(budget_bytes, options_.limits.max_incomplete_bytes / 2) / lanes_.size();
   const auto most = static_cast<int64_t>(options_.limits.max_incomplete_bytes / 2 * 3);  // half is granted
-  memory_->claimable_bytes = std::min(free_bytes, most) / static_cast<int64_t>(lanes_.size());
+  memory_->claimable_bytes = std::min(free_bytes - socket_bytes, most) / static_cast<int64_t>(lanes_.size());
   memory_->free_bytes = free_bytes;
 }
 

@@ -53,7 +53,8 @@ class Server {
   net::TlsContexts* tls() const { return tls_.get(); }
 
   // Large requests wait while they hold `budget_bytes`. Those that cannot wait may take `free_bytes` more.
-  void limit_memory(size_t budget_bytes, int64_t free_bytes);
+  // `socket_bytes` of the free memory are in the kernel. They make requests wait, and never fail one.
+  void limit_memory(size_t budget_bytes, int64_t free_bytes, int64_t socket_bytes);
   // The client address of each refusal for lack of memory since the last call.
   std::vector<std::string> take_refused() { return std::exchange(refused_, {}); }
 

@@ -95,6 +95,11 @@ class WatchList {
 };
 
 // Of the data table alone.
+struct Watcher {
+  ConnectionId connection;
+  size_t watches = 0;
+};
+
 struct WatchCounts {
   int64_t connections = 0;
   int64_t paths = 0;

@@ -156,7 +156,8 @@ std::optional<ExceededLimit> ReadPath::exceeded_limit(const ClientConnection& co
       return ExceededLimit{OwnLimit::multi_operations, limit};
   }
   const ClientLimits& limits = parts_.options.limits;
-  if (limits.watches == 0 && limits.all_watches == 0) return std::nullopt;
+  if (limits.watches == 0 && limits.all_watches == 0 && max_watches_for_memory_ == SIZE_MAX)
+    return std::nullopt;
   const size_t more = is_keeper && request.type == OpCode::multi_read
                           ? watches_of_keeper_multi_read(request.body)
                           : watches_asked(request.type, request.body);
@@ -171,7 +172,29 @@ std::optional<ExceededLimit> ReadPath::exceeded_limit(const ClientConnection& co
     return ExceededLimit{OwnLimit::connection_watches, limits.watches};
   if (is_over(limits.all_watches, parts_.watches.count() + parts_.clients.withheld_watches()))
     return ExceededLimit{OwnLimit::watches, limits.all_watches};
+  // A refused setWatches closes the connection, so its client would reconnect forever.
+  if (!restores_watches(request.type) && watch_weight(connection) >= max_watches_for_memory_)
+    return ExceededLimit{OwnLimit::memory, memory_limit_bytes_ >> 20};
   return std::nullopt;
+}
+
+// The number of its watches. It is higher if their paths are so long that a few could fill the memory.
+size_t ReadPath::watch_weight(const ClientConnection& connection) const {
+  constexpr size_t kPathBytesPerWatch = 1024;
+  return std::max(parts_.watches.count_of(connection.id),
+                  parts_.watches.path_bytes_of(connection.id) / kPathBytesPerWatch);
+}
+
+std::optional<Watcher> ReadPath::largest_watcher() const {
+  std::optional<Watcher> largest;
+  size_t largest_weight = 0;
+  parts_.clients.for_each([&](const ClientConnection& connection) {
+    const size_t weight = watch_weight(connection);
+    if (weight <= largest_weight) return;
+    largest_weight = weight;
+    largest = Watcher{connection.id, parts_.watches.count_of(connection.id)};
+  });
+  return largest;
 }
 
 // The server cannot know the client's own limit, so it sends whatever is within its maximum. A multiRead gets

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/zookeeper/api/status.h"
 #include "server/zookeeper/connections/notifier.h"
 #include "server/zookeeper/connections/refusals.h"
 #include "server/zookeeper/operators/maintenance.h"
@@ -62,12 +63,20 @@ class ReadPath {
   const znode::ChildLists& cache() const { return child_lists_; }
   size_t cache_bytes() const { return child_lists_.bytes(); }
   void limit_cache(size_t bytes) { child_lists_.set_limit(parts_.state.tree(), bytes); }
+  // As Service::limit_watches().
+  void limit_watches(size_t per_connection, int64_t memory_limit_bytes) {
+    max_watches_for_memory_ = per_connection;
+    memory_limit_bytes_ = memory_limit_bytes;
+  }
+  // As Service::largest_watcher().
+  std::optional<Watcher> largest_watcher() const;
 
  private:
   void release_behind_gate(std::string_view gate);
   void note_answer(ClientConnection& connection, const Asked& asked, std::string_view body, Instant now);
   std::optional<ExceededLimit> exceeded_limit(const ClientConnection& connection,
                                               const znode::ReadRequest& request) const;
+  size_t watch_weight(const ClientConnection& connection) const;
   LargeAnswer::Outcome decide_large(const ClientConnection& connection, const znode::ReadRequest& request,
                                     size_t bytes);
   bool serve_head(ClientConnection& connection, Instant now);
@@ -75,6 +84,8 @@ class ReadPath {
 
   const Parts parts_;
   znode::ChildLists child_lists_;
+  size_t max_watches_for_memory_ = SIZE_MAX;
+  int64_t memory_limit_bytes_ = 0;
   std::string late_body_;  // of a response that events must precede
 };
 

@@ -549,4 +549,21 @@ TEST_CASE("health warns once of the memory limit before writes are refused, with
   CHECK(report(86) == Notes{"memory limit reached"});
 }
 
+TEST_CASE("health says that watches take the memory, and advises deletions only if those can help") {
+  Ensemble ensemble(3);
+  ServerReport sent;
+  sent.watches = {70 << 20, 250'000, "10.0.0.7:4711"};
+  ensemble[2].watches = parse_srvr("", more_of_srvr_text(sent)).watches;
+  CHECK(ensemble.findings().empty());
+  ensemble[2].memory = {80 << 20, 100 << 20};
+  const auto advice = [&] {
+    const Finding finding = ensemble.findings().at(0);
+    return finding.text + " " + finding.remedy;
+  };
+  CHECK_THAT(advice(), Catch::Contains("watches take 70 MiB, and one client holds 250000 watches") &&
+                           !Catch::Contains("Delete"));
+  ensemble[2].watches = {10 << 20, 30'000, "10.0.0.7:4711"};
+  CHECK_THAT(advice(), Catch::Contains("10.0.0.7:4711 holds 30000") && Catch::Contains("Delete nodes"));
+}
+
 }  // namespace paddock::reports

@@ -14,6 +14,7 @@ struct ServerWithSessions : FakeServerView {
     Connection& connection = connection_list.emplace_back();
     connection.status.id = ConnectionId{id};
     connection.status.session = SessionId{session};
+    connection.remote = "/10.0.0.7:" + std::to_string(id);
     connection.status.user = "x509:CN=web";
     if (expires_ms > 0) connection.certificate = {"CN=web", "CN=ca", expires_ms};
   }
@@ -22,6 +23,9 @@ struct ServerWithSessions : FakeServerView {
     asked.parameters.emplace_back(key, value);
     return report_sessions(*this, asked, {}, ConnectionId{1})();
   }
+  std::optional<zookeeper::Watcher> largest_watcher() const override { return watcher; }
+
+  std::optional<zookeeper::Watcher> watcher;
 };
 
 }  // namespace
@@ -52,7 +56,7 @@ TEST_CASE("the first certificate to expire is that of another connection with a 
   server.connect(4, 14, 500);
   server.connect(5, 15, 400);
   CHECK(server.sessions("first_to_expire", "true")["sessions"].dump() ==
-        R"([{"session":15,"user":"x509:CN=web",)"
+        R"([{"session":15,"address":"10.0.0.7:5","user":"x509:CN=web",)"
         R"("certificate":{"subject":"CN=web","issuer":"CN=ca","expires_ms":400}}])");
 }
 
@@ -62,6 +66,17 @@ TEST_CASE("sessions are not listed for a restricted caller, or from an invalid p
   CHECK(server.sessions("from", "-1").contains("error"));
   server.is_restricted = true;
   CHECK_THAT(server.sessions("from", "0").dump(), Catch::Contains("error") && !Catch::Contains("web"));
+}
+
+TEST_CASE("the session with the most watches is listed alone") {
+  ServerWithSessions server;
+  server.connect(2, 12, 0);
+  server.connect(3, 13, 0);
+  CHECK(server.sessions("most_watches", "true")["sessions"].empty());
+  server.watcher = {ConnectionId{3}, 5000};
+  const Json listed = server.sessions("most_watches", "true")["sessions"];
+  REQUIRE(listed.size() == 1);
+  CHECK(listed[0]["address"] == "10.0.0.7:3");
 }
 
 }  // namespace paddock::admin

@@ -13,13 +13,16 @@ struct GaugedProcess {
   GaugedProcess() { gauge.set_configured_limit(100 * kUnit); }
   bool update(int64_t after_ms = 0) {
     now = now.plus_ms(after_ms);
-    return gauge.update(now, {tree * kUnit, history * kUnit, has_keyspace, reserved * kUnit});
+    return gauge.update(now,
+                        {tree * kUnit, history * kUnit, has_keyspace, reserved * kUnit, watches * kUnit});
   }
   int64_t history_room() const { return static_cast<int64_t>(gauge.history_room(history * kUnit)) / kUnit; }
 
   int64_t tree = 0;
   int64_t history = 0;
   int64_t reserved = 0;
+  int64_t watches = 0;
+  int64_t sockets = 0;
   int64_t other = 0;
   int64_t freed = 0;
   int64_t group_limit = INT64_MAX;
@@ -30,7 +33,7 @@ struct GaugedProcess {
   Instant now = Instant{}.plus_ms(1000);
   MemoryGauge gauge{{[this] {
                        ++readings;
-                       return (tree + history + other + freed) * kUnit;
+                       return (tree + history + watches + other + freed) * kUnit;
                      },
                      [this] { return group_limit; },
                      [this] {
@@ -38,7 +41,7 @@ struct GaugedProcess {
                        freed = 0;
                        now = now.plus_ms(trim_ms);
                      },
-                     [this] { return now; }, 400 * kUnit}};
+                     [this] { return now; }, 400 * kUnit, [this] { return sockets * kUnit; }}};
 };
 
 }  // namespace
@@ -178,6 +181,73 @@ TEST_CASE("without a limit nothing is measured or bounded") {
   CHECK_FALSE(process.gauge.refuses_growth());
   CHECK_FALSE(process.gauge.must_drop_history());
   CHECK(process.readings + process.trims == 0);
+}
+
+TEST_CASE("sockets take the room of the history, and refuse neither writes nor watches") {
+  GaugedProcess process;
+  process.group_limit = 100 * GaugedProcess::kUnit;
+  process.watches = 30;
+  process.history = 10;
+  process.sockets = 50;
+  REQUIRE(process.update());
+  CHECK(process.history_room() == 2);
+  CHECK(process.trims == 1);
+  CHECK_FALSE(process.gauge.must_drop_history());
+  process.sockets = 59;
+  REQUIRE(process.update(100));
+  CHECK(process.gauge.must_drop_history());
+  CHECK(process.gauge.data_bytes() == 30 * GaugedProcess::kUnit);
+  CHECK_FALSE(process.gauge.refuses_growth());
+  CHECK(process.gauge.max_watches_per_connection() == SIZE_MAX);
+}
+
+TEST_CASE("sockets count only as far as they do not fit between the setting and the group's limit") {
+  const auto [group, counted] = GENERATE(table<int64_t, int64_t>({{0, 0}, {200, 0}, {120, 10}, {90, 30}}));
+  GaugedProcess process;
+  if (group > 0) process.group_limit = group * GaugedProcess::kUnit;
+  process.sockets = 30;
+  REQUIRE(process.update());
+  CHECK(process.gauge.socket_bytes() == counted * GaugedProcess::kUnit);
+}
+
+TEST_CASE("watches are bounded only if memory is short and they take a large part of it") {
+  const auto bound = [](int64_t watches, int64_t tree, bool has_keyspace = false) {
+    GaugedProcess process;
+    process.watches = watches;
+    process.tree = tree;
+    process.has_keyspace = has_keyspace;
+    process.update();
+    return process.gauge.max_watches_per_connection();
+  };
+  CHECK(bound(79, 0) == SIZE_MAX);
+  CHECK(bound(80, 0) == 1000);
+  CHECK(bound(72, 0, true) == SIZE_MAX);
+  CHECK(bound(73, 0, true) == 1000);
+  CHECK(bound(6, 85) == SIZE_MAX);
+  CHECK(bound(7, 82) == 1000);
+  CHECK(bound(7, 83) == 10);
+}
+
+TEST_CASE("new watches make a measurement due") {
+  GaugedProcess process;
+  REQUIRE(process.update());
+  CHECK_FALSE(process.update());
+  process.watches = 1;
+  CHECK(process.update());
+}
+
+TEST_CASE("the memory of many watches is returned once, even without a limit") {
+  GaugedProcess process;
+  process.gauge.set_configured_limit(INT64_MAX);
+  process.watches = 50;
+  process.update();
+  process.watches = 45;
+  process.update(1000);
+  CHECK(process.trims == 0);
+  process.watches = 0;
+  process.update(1000);
+  process.update(1000);
+  CHECK(process.trims == 1);
 }
 
 }  // namespace paddock

@@ -95,4 +95,14 @@ TEST_CASE("the size of a volume is unknown if no volume can have it") {
   }
 }
 
+TEST_CASE("the sockets are those of the innermost control group that has statistics") {
+  Container container(false);
+  CHECK(control_group_socket_bytes(container.root.path()) == 0);
+  std::filesystem::create_directories(container.root.at(container.group + "pod/server/thread"));
+  container.root.write("proc/self/cgroup", "0::/pod/server/thread\n");
+  container.root.write(container.group + "pod/memory.stat", "sock " + mebibytes(90));
+  container.root.write(container.group + "pod/server/memory.stat", "anon 1\nsock " + mebibytes(7));
+  CHECK(control_group_socket_bytes(container.root.path()) == 7 * kMebibyte);
+}
+
 }  // namespace paddock

@@ -436,4 +436,25 @@ TEST_CASE("each connection gets the same events with a backlog as without") {
   CHECK(late_connections > 100);
 }
 
+TEST_CASE("the memory of watches counts a shared path once, and returns when they are freed") {
+  Watches watches;
+  const std::string path = "/" + std::string(9999, 'x');
+  watches.add(WatchTable::data, WatchMode::standard, path, kAnn);
+  watches.add(WatchTable::data, WatchMode::persistent, path, kAnn);
+  watches.add(WatchTable::data, WatchMode::standard, path, kBen);
+  CHECK(watches.bytes() / path.size() == 1);
+  watches.add(WatchTable::child, WatchMode::standard, path, kBen);
+  watches.add(WatchTable::child, WatchMode::standard, "/a", kBen);
+  CHECK(watches.bytes() / path.size() == 2);
+  CHECK(watches.path_bytes_of(kAnn) == path.size());
+  CHECK(watches.path_bytes_of(kBen) == 2 * path.size() + 2);
+  trigger(watches, EventType::deleted, path);
+  CHECK(watches.path_bytes_of(kBen) == 2);
+  watches.drop_connection(kAnn);
+  watches.drop_connection(kBen);
+  CHECK(watches.bytes() > path.size());
+  watches.work();
+  CHECK(watches.bytes() == 0);
+}
+
 }  // namespace paddock::znode::test

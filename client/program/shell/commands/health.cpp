@@ -132,15 +132,30 @@ bool expires_soon(const ServerReport& report) {
          report.client_certificate->seconds_left < reports::kCertificateWarningSeconds;
 }
 
+// Nothing if the shell cannot open a session there.
+std::optional<HostPort> session_address_of(const ServerReport& report) {
+  const auto address = parse_connect_string(report.server);
+  if (!address || !report.is_serving() || !report.port_error.empty()) return std::nullopt;
+  if (report.id && report.server == reports::name_without_address(*report.id)) return std::nullopt;
+  return address->hosts.front();
+}
+
+void name_largest_watchers(const Shell& shell, std::vector<ServerReport>& all) {
+  for (ServerReport& report : all) {
+    if (!report.watches) continue;
+    if (const auto address = session_address_of(report))
+      report.watches->largest_address = fetch_largest_watcher(shell, *address);
+  }
+}
+
 // A report names no client. Asking for the name takes a session, so it is done only for those that are shown.
 void name_expiring_clients(const Shell& shell, bool is_verbose, std::vector<ServerReport>& all) {
   const ServerReport* const first = is_verbose ? server_of_first_expiry(all) : nullptr;
   for (ServerReport& report : all) {
     if (&report != first && !expires_soon(report)) continue;
-    const auto address = parse_connect_string(report.server);
-    if (!address || !report.is_serving() || !report.port_error.empty()) continue;
-    if (report.id && report.server == reports::name_without_address(*report.id)) continue;
-    const auto certificate = fetch_first_to_expire(shell, address->hosts.front());
+    const auto address = session_address_of(report);
+    if (!address) continue;
+    const auto certificate = fetch_first_to_expire(shell, *address);
     if (!certificate) continue;
     const auto now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
     report.client_certificate = {certificate->expires_ms / 1000 - now, certificate->subject};
@@ -201,6 +216,7 @@ ExitCode health(Shell& shell, const Arguments& arguments) {
   const bool is_verbose = arguments.has("--verbose");
   if (is_verbose || shell.out().format() == Format::json)
     name_expiring_clients(shell, is_verbose, survey.reports);
+  name_largest_watchers(shell, survey.reports);
   std::vector<Finding> findings = reports::check_ensemble(survey.reports, survey.membership);
   const auto replicas =
       inspect_replicas(survey.reports, given->hosts, options, static_cast<uint16_t>(admin_port->value_or(0)));

@@ -29,6 +29,7 @@ void add_session_users(const Json& sessions, SessionUsers& users) {
   for (const Json& session : sessions) {
     SessionUser& user = users[integer_field(session, "session")];
     user.user = string_field(session, "user");
+    user.address = string_field(session, "address");
     if (const auto shown = session.find("certificate"); shown != session.end() && shown->is_object()) {
       user.certificate = {string_field(*shown, "subject"), string_field(*shown, "issuer"),
                           std::clamp<int64_t>(integer_field(*shown, "expires_ms"), 0, kEndOfYear9999Ms)};
@@ -75,6 +76,11 @@ std::optional<SessionUser::Certificate> fetch_first_to_expire(const Shell& shell
   const auto users = request_session_users(shell, server, {{"first_to_expire", "true"}});
   if (!users || users->empty()) return std::nullopt;
   return users->begin()->second.certificate;
+}
+
+std::string fetch_largest_watcher(const Shell& shell, const HostPort& server) {
+  const auto users = request_session_users(shell, server, {{"most_watches", "true"}});
+  return users && !users->empty() ? cell_text(users->begin()->second.address) : "";
 }
 
 }  // namespace paddock::client::shell

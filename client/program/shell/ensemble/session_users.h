@@ -23,6 +23,7 @@ struct SessionUser {
   };
   std::string user;  // "x509:CN=web"; empty: anonymous
   std::optional<Certificate> certificate;
+  std::string address{};  // "10.0.0.7:51234"; empty from an older server
 };
 
 // By session id. A fault says why the server did not list them.
@@ -31,5 +32,9 @@ Result<std::map<int64_t, SessionUser>> fetch_session_users(const Shell& shell, c
 // The client certificate that expires first, apart from that of this call. Nothing if the server has none or
 // does not name it.
 std::optional<SessionUser::Certificate> fetch_first_to_expire(const Shell& shell, const HostPort& server);
+
+// The address of the client whose watches take the most memory. Empty if the server does not name it.
+// Requires: the server reports reports::ServerReport::Watches, because an older one would list all clients.
+std::string fetch_largest_watcher(const Shell& shell, const HostPort& server);
 
 }  // namespace paddock::client::shell
