@@ -3,7 +3,7 @@
 import struct
 import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
 from kazoo.client import KazooClient
@@ -17,6 +17,9 @@ from response_memory import LIMIT, NO_THREADS, THREADS, anonymous_peak_mib
 LONG_TIMEOUT_MS, SHORT_TIMEOUT_MS = 600_000, 3000
 FIRST_BYTES = 80_000  # more than the server reads before it claims the memory, and less than the sockets hold
 UPLOAD = framed("setData", set_body("/value", bytes(1_000_000)))
+# The beginning of a request that gets no turn, not even an expedited one, while any other request holds memory.
+HUGE_BYTES = 100 << 20
+HUGE_UPLOAD = struct.pack(">i", HUGE_BYTES) + UPLOAD[4:]
 
 
 def finish(session):
@@ -44,10 +47,10 @@ class SlowSenders(cases.ServerCase):
         self.server.wait_logged("a large request of 127.0.0.1 waits")
         return senders
 
-    def begin_upload_with_node(self, path):
+    def begin_upload_with_node(self, path, upload=UPLOAD):
         session = self.connect(SHORT_TIMEOUT_MS)
         self.assertEqual(session.call("create", create_body(path, flags=1))[1], 0)
-        session.wire.send_raw(UPLOAD[:FIRST_BYTES * 2])
+        session.wire.send_raw(upload[:FIRST_BYTES * 2])
         return session
 
     def exists(self, path):
@@ -63,12 +66,12 @@ class SlowSenders(cases.ServerCase):
 
     def check_waiters(self, settings):
         """The senders in front hold the memory until they have been silent for 30 s."""
-        self.start({**LIMIT, **settings})
+        self.start({**LIMIT, "jute.maxbuffer": HUGE_BYTES, **settings})
         senders = self.begin_uploads(120)
         patient = self.connect(SHORT_TIMEOUT_MS)
         patient.wire.send_raw(UPLOAD[:FIRST_BYTES * 2])
-        self.begin_upload_with_node("/dead")
-        alive = self.begin_upload_with_node("/alive")
+        self.begin_upload_with_node("/dead", HUGE_UPLOAD)
+        alive = self.begin_upload_with_node("/alive", HUGE_UPLOAD)
         with self.assertRaises(Closed):
             while True:
                 self.assertEqual(struct.unpack_from(">i", alive.wire.frame()), (PING_XID,))
@@ -87,6 +90,18 @@ class SlowSenders(cases.ServerCase):
 
     def test_waiters_are_treated_alike_on_io_threads(self):
         self.check_waiters(THREADS)
+
+    def test_a_lock_holder_passes_the_waiting_senders(self):
+        self.start(LIMIT)
+        senders = self.begin_uploads(120)
+        holder = self.connect(4 * SHORT_TIMEOUT_MS)
+        self.assertEqual(holder.call("create", create_body("/lock", flags=1))[1], 0)
+        with ThreadPoolExecutor(1) as pool:
+            write = pool.submit(holder.call, "setData", set_body("/value", bytes(1_000_000)))
+            # At this pace, the queue is far longer than the holder's timeout.
+            while wait([write], timeout=0.3).not_done:
+                senders.pop(0).close()
+        self.assertEqual(write.result()[1], 0)
 
     def test_kazoo_stays_connected_while_its_write_waits(self):
         self.start(LIMIT)
