@@ -107,6 +107,7 @@ Json server_json(const StatusSnapshot& snapshot, size_t index,
   }
   if (report.source != ServerReport::Source::server) return json;
   if (id == snapshot.self && !report.ports.list.empty()) json["ports"] = ports_json(report.ports);
+  if (id == snapshot.self) json["isolation"] = report.ports.isolation.is_on;
   json["mode"] = report.error.empty() ? Json(report.mode) : Json();
   if (!report.error.empty()) return json;
   json["zxid"] = fmt::format("{:#x}", static_cast<uint64_t>(report.zxid));

@@ -304,6 +304,10 @@ class Live(BrowserCase):
         self.wait_text("1 found")
         self.assertRegex(self.text(), "(?s)shop-secret-holder.*may not read are left out")
         self.assertNotIn("web-secret", self.text())
+        self.click("Load")
+        self.wait("the load of both applications", lambda: [client.exists(f"/{user}/{user}-secret") for user in ("shop", "web") * 50] and
+                  all(text in self.text(".pairs") for text in ("/shop/shop-secret", "(hidden)")))
+        self.assertNotIn("web-secret", self.text())
         self.click("Tree")
         self.wait("a closed node", lambda: "no access" in self.text("[data-key='/web'][role=treeitem]"))
         self.assertEqual(self.search("secret"), ["/shop/shop-secret"])

@@ -4,13 +4,18 @@ import {authorization, fetchJson, Refusal} from './api.js';
 import {openForm} from './dialog.js';
 import {age, bytes, complaint, count, decimal, h, moment, patch, shown, table} from './dom.js';
 import {isEtcdPath} from './history.js';
+import {state} from './live.js';
 import {refresh} from './refresh.js';
 import {link} from './route.js';
 
 let commands = '';
 
+// The admin port hides nothing from callers on its own machine. With isolation, the page declines that privilege by marking its
+// request as forwarded, so that it shows only the paths that its login may read.
 export async function get(name, query = {}) {
-  return fetchJson(`${commands}/${name}?${new URLSearchParams(query)}`, {headers: {Authorization: authorization()}});
+  const isIsolated = state.picture?.servers.find((server) => server.self)?.isolation ?? true;
+  return fetchJson(`${commands}/${name}?${new URLSearchParams(query)}`,
+    {headers: {Authorization: authorization(), ...(isIsolated && {Forwarded: 'for=unknown'})}});
 }
 async function post(name, body) {
   const response = await fetch(`${commands}/${name}`, {method: 'POST', body: JSON.stringify(body), headers: {Authorization: authorization()}});
