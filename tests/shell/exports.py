@@ -350,6 +350,32 @@ class Directories(ExportCase):
         self.owner("mirror", "/app", "dir:saved")
         self.owner("diff", "/app", "dir:saved")
 
+    def test_no_link_lets_a_value_overwrite_another_file_of_the_export(self):
+        self.trees.put("/app", {"/c": b"c", "/c/d": b"d"})
+        layouts = ({"a/.data": "../b"}, {"b": ".acl"}, {"a/flag/.null": "../../b"}, {"b": "../outside/d", "c": "../outside"},
+                   {"a/.data": "../../outside/.data", "c": "../outside"}, {"a": "../outside", "b": "../outside/.data"})
+        (self.directory / "outside").mkdir()
+        for number, links in enumerate(layouts):
+            self.owner("mirror", "-a", "/app", f"dir:{number}")
+            for name, target in links.items():
+                (self.directory / f"{number}/{name}").rename(self.directory / f"old-{number}-{name[0]}")
+                (self.directory / f"{number}/{name}").symlink_to(target)
+            with self.subTest(links):
+                self.assertIn("Delete that link", self.owner("mirror", "/app", f"dir:{number}", code=1))
+                for name in links:
+                    (self.directory / f"{number}/{name}").unlink()
+                self.owner("mirror", "/app", f"dir:{number}")
+                self.owner("diff", "-a", "/app", f"dir:{number}")
+
+    def test_a_linked_file_keeps_its_target_when_its_node_gets_a_child(self):
+        (self.directory / "saved/b").rename(self.directory / "outside")
+        (self.directory / "saved/b").symlink_to("../outside")
+        self.trees.put("/app/b", {"/child": b""})
+        for _ in range(2):
+            self.owner("mirror", "/app", "dir:saved")
+            self.owner("diff", "/app", "dir:saved")
+        self.assertTrue((self.directory / "saved/b/.data").samefile(self.directory / "outside"))
+
 
 class JsonFiles(ExportCase):
     TEXT = '[\n{"path":"","data":"new"}\n]\n'

@@ -29,6 +29,10 @@ bool goes_on(const fs::path& file) {
   return file.filename().string().ends_with(kGoesOn);
 }
 
+bool is_export_file(std::string_view name) {
+  return name == kData || name == kNull || name == DirectoryAcls::kName;
+}
+
 bool write_and_close(std::FILE* output, std::string_view bytes) {
   if (output == nullptr) return false;
   const bool is_written = std::fwrite(bytes.data(), 1, bytes.size(), output) == bytes.size();
@@ -186,7 +190,7 @@ tree::Error DirectorySource::read_children(const fs::path& folder, const std::st
     std::error_code ignored;
     if (!name.starts_with('.')) {
       names.push_back(name);
-    } else if (name != kData && name != kNull && name != DirectoryAcls::kName && is_valid_path(path + name) &&
+    } else if (!is_export_file(name) && is_valid_path(path + name) &&
                !fs::exists(folder / file_name_of(name), ignored)) {
       if (tree::Error error = take({.path = path + name, .state = tree::State::omitted})) return error;
     }
@@ -207,6 +211,11 @@ bool DirectorySink::make_folder(const fs::path& file) {
   std::error_code err;
   if (fs::is_directory(file, err)) return true;
   if (!fs::exists(file, err)) return owned_files::make_directories(file) == 0;
+  // A relative link would lead elsewhere from inside the new directory.
+  if (const fs::path link = fs::read_symlink(file, err); !err) {
+    return owned_files::remove(file) == 0 && owned_files::mkdir(file, 0777) == 0 &&
+           owned_files::symlink(".." / link, file / kData) == 0;
+  }
   const fs::path aside = file.parent_path() / ".data.moved";
   return owned_files::rename(file, aside) == 0 && owned_files::mkdir(file, 0777) == 0 &&
          owned_files::rename(aside, file / kData) == 0;
@@ -294,7 +303,7 @@ ExitCode DirectorySink::keep(const fs::path& file) {
 }
 
 // Inode numbers would not do: on FUSE, each spelling of a name may get its own.
-Status DirectorySink::claim(const fs::path& file) {
+Status DirectorySink::claim_name(const fs::path& file) {
   std::error_code err;
   if (const fs::path above = file.parent_path() / ""; listed_.insert(above).second) {
     for (fs::directory_iterator entry(above, err), end; !err && entry != end; entry.increment(err))
@@ -306,13 +315,22 @@ Status DirectorySink::claim(const fs::path& file) {
         "other letter case. Export to another file system, or to json:",
         file.string());
   }
-  if (!fs::is_symlink(file, err)) return ok_status();
-  const fs::path target = fs::weakly_canonical(file.parent_path() / fs::read_symlink(file, err), err);
-  const std::string inside = fs::relative(target, folder_, err).string();
-  if (link_targets_.insert(target).second && inside.starts_with('.') && inside != "." && inside != kData)
-    return ok_status();
+  return ok_status();
+}
+
+// After the first link, other files count too, because they may lie in a linked directory.
+Status DirectorySink::claim_target(const fs::path& file) {
+  std::error_code err;
+  const bool is_link = fs::is_symlink(file, err);
+  if (!is_link && targets_.empty()) return ok_status();
+  const fs::path target =
+      fs::weakly_canonical(is_link ? file.parent_path() / fs::read_symlink(file, err) : file, err);
+  const std::string inside = is_link ? fs::relative(target, folder_, err).string() : "..";
+  const bool is_exported = !inside.starts_with('.') || inside == "." || is_export_file(inside);
+  const auto [first, is_first] = targets_.emplace(target, file);
+  if (is_first && !is_exported) return ok_status();
   return make_fault("two nodes would share {}, because {} is a link to it. Delete that link", target.string(),
-                    file.string());
+                    (is_link ? file : first->second).string());
 }
 
 ExitCode DirectorySink::put(const tree::Node& node) {
@@ -322,8 +340,10 @@ ExitCode DirectorySink::put(const tree::Node& node) {
   if (node.state == tree::State::omitted) return keep(file);
   std::error_code err;
   const bool is_new = !fs::exists(file, err);
-  if (const Status own = is_root || (is_new && !fs::is_symlink(file, err)) ? ok_status() : claim(file); !own)
-    return report(own);
+  Status own = is_root || is_new ? ok_status() : claim_name(file);
+  if (own && !is_root) own = claim_target(file);
+  if (own && fs::is_directory(file, err)) own = claim_target(file / (node.data ? kData : kNull));
+  if (!own) return report(own);
   bool same = false;
   if (!is_new) {
     const auto before = node_at(file, SIZE_MAX);
@@ -331,7 +351,7 @@ ExitCode DirectorySink::put(const tree::Node& node) {
     if (!is_root && !IncompleteMark::check(file)) outdated_.push_back(file / IncompleteMark::kName);
   }
   const bool writes = !same || (!node.data && !fs::exists(file / kNull, err));
-  if (const ExitCode code = !writes ? ExitCode::ok : mark(); code != ExitCode::ok) return code;
+  if (const ExitCode code = writes ? mark() : ExitCode::ok; code != ExitCode::ok) return code;
   if (records_acls_) record_acl(node, is_new);
   if ((!is_root && !make_way(file)) || (writes && !write_node(file, node))) return fail(file);
   ++(is_new ? counts_.created : same ? counts_.unchanged : counts_.changed);

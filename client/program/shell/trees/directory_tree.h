@@ -9,6 +9,7 @@
 #pragma once
 
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -85,8 +86,9 @@ class DirectorySink {
   bool write_node(const std::filesystem::path& file, const tree::Node& node);
   // The folders that a long name goes on in.
   bool make_way(const std::filesystem::path& file);
-  // Fails if the existing `file` may also be that of another node.
-  Status claim(const std::filesystem::path& file);
+  // These fail if `file` may also be that of another node: by its spelling, or through a symbolic link.
+  Status claim_name(const std::filesystem::path& file);
+  Status claim_target(const std::filesystem::path& file);
   ExitCode keep(const std::filesystem::path& file);
   ExitCode delete_rest();
   ExitCode fail(const std::filesystem::path& file);
@@ -100,7 +102,7 @@ class DirectorySink {
   bool records_acls_ = false;
   std::vector<std::filesystem::path> outdated_;  // the marks and ACLs of exports to subdirectories
   std::set<std::filesystem::path> listed_;  // "DIRECTORY/" and its entries, as the file system spells them
-  std::set<std::filesystem::path> link_targets_;
+  std::map<std::filesystem::path, std::filesystem::path> targets_;  // with the first file that led to each
   std::set<std::filesystem::path> put_;
   std::set<std::filesystem::path> omitted_;  // by the source, so they are not deleted
   tree::Report counts_;
