@@ -22,14 +22,9 @@ Status sync_outcome(const std::filesystem::path& path, int error) {
   return make_fault("cannot sync {}: {}", path.string(), std::strerror(error));
 }
 
-// Returns errno, or 0.
-int sync_one_path(const std::filesystem::path& path) {
-  return durable_files::sync_path(path) ? 0 : errno;
-}
-
 Status sync_unless_foreign(const std::filesystem::path& path) {
-  const int error = sync_one_path(path);
-  return sync_outcome(path, error == EACCES || error == ENOENT ? 0 : error);
+  if (durable_files::sync_path(path) || errno == EACCES || errno == ENOENT) return ok_status();
+  return sync_outcome(path, errno);
 }
 
 // One call is far cheaper than one for each file. Returns nothing if the files must be synced one by one.
@@ -66,7 +61,7 @@ Status sync_listed_files(const std::filesystem::path& directory, int descriptor,
       paths.insert(directory / below);
   }
   for (const std::filesystem::path& path : paths) {
-    if (Status synced = sync_outcome(path, sync_one_path(path)); !synced) return synced;
+    if (!durable_files::sync_path(path)) return sync_outcome(path, errno);
   }
   return sync_up_to_mount_point(directory);
 }
