@@ -17,6 +17,9 @@ import tidy
 from checkers import MissingChecker, assignments
 from sources import TOP, changed_since, checked_files, language, prune_exempt
 
+# go vet compiles Kubernetes for this module, which takes too long for CI. A run without --since vets it.
+RELEASE_CHECK_MODULE = "tests/etcd/kubernetes_storage/"
+
 
 def report_missing(name, missing):
     """Prints the line that skips.py reads."""
@@ -56,6 +59,8 @@ def main():
     files = [str(path.relative_to(TOP)) for path in options.files] or checked_files()
     if options.since:
         files = changed_since(options.since, files)
+        if options.tidy:
+            files = [path for path in files if not path.startswith(RELEASE_CHECK_MODULE)]
     try:
         passed = run_checkers(files, slow=options.tidy, skip_missing=options.skip_missing)
         if options.tidy:
