@@ -213,7 +213,7 @@ if(TARGET paddockd)
   paddock_process_test(watch_memory "${process}/watch_memory.py" ${server})
   paddock_process_test(receive_buffers "${process}/receive_buffers.py" ${server})
   paddock_process_test(real_cgroup "${process}/real_cgroup.py" ${server} --guest "${process}/real_cgroup_guest.py")
-  set_tests_properties(real_cgroup PROPERTIES RUN_SERIAL ON TIMEOUT 2400)  # an emulated machine
+  set_tests_properties(real_cgroup PROPERTIES RUN_SERIAL ON TIMEOUT 3900)  # an emulated machine
   paddock_process_test(handed_over "${process}/handed_over.py" ${server})
   paddock_process_test(java_data "${process}/java_data.py" ${server} JavaData)
   paddock_process_test(java_data_there_and_back "${process}/java_data.py" ${server} ThereAndBack)

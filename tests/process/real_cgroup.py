@@ -17,7 +17,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.etcd import fetch
 
-RUN_TIMEOUT_S = 1800
+RUN_TIMEOUT_S = 3300
 CPU = "Nehalem"  # for a newer one, the programs copy memory with instructions that qemu emulates byte by byte
 MODULES = ("sch_htb", "cls_u32")
 # The limits of all sockets together would otherwise follow from this machine's small memory, and hide those of the group.
