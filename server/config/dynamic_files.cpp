@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -55,6 +56,15 @@ std::string moved_secure_port(std::string_view static_text, ServerId self) {
   return fmt::format("{}secureClientPortAddress={}\n", port, address->host);
 }
 
+// zoo.cfg can hold passwords, so its replacement and its copy get no readers that it does not have.
+Status replace_like(const std::string& original, const std::string& path, std::string_view text) {
+  struct stat status {};
+  const mode_t mode = ::stat(original.c_str(), &status) == 0 ? 0600 | (status.st_mode & 0044) : 0600;
+  const std::string temporary = path + ".tmp";
+  const Status staged = durable_files::stage(temporary, text, {.mode = mode});
+  return staged ? durable_files::commit(temporary, path) : staged;
+}
+
 }  // namespace
 
 Result<std::string> pointing_to(std::string_view static_text, const std::string& dynamic_file,
@@ -84,7 +94,7 @@ std::string DynamicFiles::dynamic_file(int64_t version) const {
 Status DynamicFiles::back_up() const {
   const auto text = read_file(static_file_);
   if (!text) return text.fault();
-  return durable_files::replace(static_file_ + ".bak", *text);
+  return replace_like(static_file_, static_file_ + ".bak", *text);
 }
 
 Status DynamicFiles::propose(const zab::Membership& membership) const {
@@ -103,7 +113,7 @@ Status DynamicFiles::commit(const zab::Membership& membership, ServerId self) co
   auto edited = pointing_to(*text, path, moved);
   if (!edited) return make_fault("{}, {}", static_file_, edited.fault().message);
   if (!moved.secure_client) *edited += moved_secure_port(*text, self);
-  if (auto written = durable_files::replace(static_file_, *edited); !written) return written;
+  if (auto written = replace_like(static_file_, static_file_, *edited); !written) return written;
   std::error_code error;
   std::filesystem::remove(next_file(), error);
   return ok_status();

@@ -83,6 +83,18 @@ TEST_CASE("a committed configuration is a file with its version in the name, and
   }
 }
 
+TEST_CASE("a private zoo.cfg stays private, and so does its copy") {
+  using std::filesystem::perms;
+  const Files files(kStatic);
+  const perms only_owner = perms::owner_read | perms::owner_write;
+  std::filesystem::permissions(files.zoo_cfg, only_owner);
+  const DynamicFiles dynamic(files.zoo_cfg);
+  REQUIRE(dynamic.back_up().ok());
+  REQUIRE(dynamic.commit(three(), ServerId{1}).ok());
+  CHECK(std::filesystem::status(files.zoo_cfg).permissions() == only_owner);
+  CHECK(std::filesystem::status(files.zoo_cfg + ".bak").permissions() == only_owner);
+}
+
 TEST_CASE("a server without a client address in its line keeps its clientPort") {
   const Files files(kStatic);
   REQUIRE(DynamicFiles(files.zoo_cfg).commit(three(), ServerId{2}).ok());
