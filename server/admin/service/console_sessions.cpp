@@ -16,6 +16,8 @@ namespace {
 constexpr uint64_t kFirstPageClient = uint64_t{1} << 63;
 // A user who asks more often than this does not give way to a new one.
 constexpr int64_t kBusyMs = 10'000;
+// One request of the page can have hundreds of frames. Other clients are served between these slices.
+constexpr size_t kFramesPerTurn = 16;
 
 std::string make_token() {
   std::random_device random;
@@ -156,13 +158,14 @@ void ConsoleSessions::resume() {
     drop_lost();
     hand_over();
     on_work_();
+    resume();
   });
 }
 
 void ConsoleSessions::hand_over() {
   const Now now = paddock::now();
   for (const auto& [id, client] : clients_) {
-    while (may_ask(*client)) {
+    for (size_t sent = 0; sent < kFramesPerTurn && may_ask(*client); ++sent) {
       const auto frame = client->visit.next_frame(now.monotonic);
       // A refused frame closes the client, which its output says.
       if (!service_.client_frame(client->id, *frame, now)) break;
