@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/base/text.h"
+#include "server/admin/certificate_json.h"
 #include "server/admin/insight_reports.h"
 
 namespace paddock::admin {
@@ -14,13 +15,10 @@ namespace {
 constexpr size_t kSessionPageBytes = 256 << 10;
 
 Json session_object(const ServerView::Connection& connection) {
-  Json certificate;
-  if (const auto& shown = connection.certificate)
-    certificate = {{"subject", shown->subject}, {"issuer", shown->issuer}, {"expires_ms", shown->expires_ms}};
   return {{"session", connection.status.session.value},
           {"address", connection.remote.substr(connection.remote.starts_with('/') ? 1 : 0)},
           {"user", connection.status.user},
-          {"certificate", std::move(certificate)}};
+          {"certificate", certificate_json(connection.certificate, "expires_ms")}};
 }
 
 void keep_first_to_expire(std::vector<ServerView::Connection>& connections, ConnectionId own) {

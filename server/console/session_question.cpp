@@ -6,6 +6,7 @@
 
 #include "protocol/base/text.h"
 #include "protocol/jute/codec.h"
+#include "server/admin/certificate_json.h"
 #include "server/console/json_forms.h"
 #include "server/console/questions.h"
 
@@ -70,14 +71,11 @@ bool is_matched(const Connection& connection, const std::string& session, std::s
 Json session_json(const Connection& connection, const std::string& session, const Json& watches) {
   const zookeeper::ConnectionStatus& status = connection.status;
   const std::string_view remote = connection.remote;
-  Json certificate;
-  if (const auto& shown = connection.certificate)
-    certificate = {{"subject", shown->subject}, {"issuer", shown->issuer}, {"expires", shown->expires_ms}};
   return {{"session", session},
           {"address", std::string(remote.substr(remote.starts_with('/') ? 1 : 0))},
           {"user", status.user},
           {"secure", connection.secure},
-          {"certificate", std::move(certificate)},
+          {"certificate", admin::certificate_json(connection.certificate, "expires")},
           {"since", status.established_ms},
           {"timeout_ms", status.timeout_ms},
           {"ephemerals", connection.ephemerals},
