@@ -1,4 +1,4 @@
-// The cap on the receive buffer of a client whose requests wait.
+// The cap on the receive buffer of a client that sends much.
 //
 // The kernel grows a socket's buffer to several megabytes while the server reads quickly. When the server
 // then makes the client wait, the buffer fills up, and the kernel charges that to the server's control group.
@@ -12,18 +12,19 @@
 
 namespace paddock::net {
 
-// The size with which Linux starts a connection, so the cap enlarges no buffer.
-inline constexpr int kCappedReceiveBytes = 128 << 10;
-
-// Lasts as long as the connection, because Linux does not tune the buffer again. Bytes that have arrived stay
-// readable. A failure leaves the buffer as it was.
+// Keeps the buffer at its present size, which is 128 KiB before it has grown, for as long as the connection
+// lasts. A smaller size would drop packets that the client was allowed to send. Its retransmissions would
+// then back off for up to two minutes, and it would look dead. A failure leaves the buffer as it was.
 inline void cap_receive_buffer(int descriptor) {
-  constexpr int kRequestedBytes = kCappedReceiveBytes / 2;  // the kernel doubles it
-  ::setsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &kRequestedBytes, sizeof kRequestedBytes);
+  int bytes = 0;
+  socklen_t length = sizeof bytes;
+  if (::getsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &bytes, &length) != 0) return;
+  bytes /= 2;  // the kernel doubles it, and applies net.core.rmem_max
+  ::setsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
 }
 
-// A cap comes too late for the bytes that a large buffer has already taken. So only a bounded number of the
-// connections that upload may have one, and the others are capped at their first upload.
+// A cap comes too late for a buffer that has grown. So only a bounded number of the connections that send
+// much may let theirs grow, and the others are capped when they begin.
 //
 // Threads: any. Concurrent calls can exceed the bound by one each.
 class BufferPermits {

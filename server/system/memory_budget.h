@@ -26,7 +26,7 @@ struct MemoryBudget {
   size_t client_output;  // the unsent responses of one connection
   size_t history_write;  // one write to the history's files
   size_t history_caches;
-  size_t receive_buffers;  // in the kernel, of the waiting clients whose buffers are not capped
+  size_t receive_buffers;  // in the kernel, of the clients of one port that are not capped
 };
 
 // The bound on all unsent responses to ZooKeeper clients. They may use the memory that is free, but must not

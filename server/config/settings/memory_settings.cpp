@@ -9,7 +9,6 @@ namespace paddock {
 namespace {
 
 constexpr size_t kTunedReceiveBytes = 6 << 20;  // the usual maximum of net.ipv4.tcp_rmem
-constexpr size_t kBurstBytes = 1 << 20;         // what such a buffer takes before the server can cap it
 
 // The queue still holds two of its largest items.
 void shrink_queue(size_t& bytes, size_t share, size_t largest_item = 0) {
@@ -35,8 +34,7 @@ void fit_queues_to_memory(Settings& settings) {
 
   shrink_queue(settings.clients.large_frame_bytes, budget.large_frames);
   shrink_queue(settings.clients.read_ahead_bytes, budget.read_ahead);
-  settings.clients.max_uncapped_waiters = budget.receive_buffers / kTunedReceiveBytes;
-  settings.clients.max_uncapped_uploaders = budget.receive_buffers / kBurstBytes;
+  settings.clients.max_uncapped_uploaders = budget.receive_buffers / kTunedReceiveBytes;
   shrink_queue(settings.clients.max_output_bytes, budget.client_output);
 
   if (settings.etcd.port)

@@ -92,13 +92,9 @@ etcd::CallEvent& ConnectionState::add_event(etcd::CallEvent::Kind kind, uint32_t
   return event;
 }
 
-void ConnectionState::note_upload(bool must_wait) {
-  if (needs_small_buffer) return;
-  if (must_wait) {
-    buffer_permit.reset();
-  } else if (!buffer_permit) {
-    buffer_permit = calls.memory->buffer_permits.take(calls.limits.max_uncapped_uploaders);
-  }
+void ConnectionState::note_upload() {
+  if (needs_small_buffer || buffer_permit) return;
+  buffer_permit = calls.memory->buffer_permits.take(calls.limits.max_uncapped_uploaders);
   needs_small_buffer = !buffer_permit;
 }
 
@@ -188,7 +184,7 @@ void Exchange::claim_memory(size_t bytes) {
   claim_->call = {connection_.id, stream_};
   CallState& thread = connection_.calls;
   awaits_memory_ = !thread.large_requests.request(*claim_, bytes, *thread.memory);
-  connection_.note_upload(awaits_memory_);
+  connection_.note_upload();
 }
 
 void Exchange::release_claim() {

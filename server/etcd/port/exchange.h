@@ -69,8 +69,8 @@ class ConnectionState final : public http::Responder {
   void resume(http::Session& session, uint32_t stream);
   etcd::CallEvent& add_event(etcd::CallEvent::Kind kind, uint32_t stream);
   void note_drained(size_t bytes);
-  // A large request has begun. It may cost the connection its large receive buffer.
-  void note_upload(bool must_wait);
+  // A large request has begun, so the connection needs a permit or a capped receive buffer.
+  void note_upload();
 
   CallState& calls;
   const std::shared_ptr<const etcd::Caller> caller;

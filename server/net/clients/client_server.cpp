@@ -88,7 +88,6 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   WireChannel* channel_to_move_to() override;
   void schedule_batch() override;
   void park(std::shared_ptr<Connection> connection) override { parked_.push_back(std::move(connection)); }
-  bool is_crowded() const override { return parked_.size() + resuming_ >= options_.max_uncapped_waiters; }
   BufferPermits::Permit take_buffer_permit() override {
     return permits_.take(options_.max_uncapped_uploaders);
   }
@@ -169,7 +168,6 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   };
   std::unordered_map<std::string, Address> per_address_;
   std::vector<std::shared_ptr<Connection>> parked_;
-  size_t resuming_ = 0;  // the connections that resume_parked() has taken out of parked_
   std::vector<std::shared_ptr<Connection>> awaiting_room_;
   BacklogWatch backlogs_{handler_, options_.read_ahead_bytes};
   FrameBudget large_frames_{options_.large_frame_bytes};
@@ -449,11 +447,9 @@ void ClientServer::Impl::serve_waiting_uploads() {
 void ClientServer::Impl::resume_parked() {
   if (parked_.empty()) return;
   std::vector<std::shared_ptr<Connection>> still;
-  resuming_ = parked_.size();
   for (auto& connection : std::exchange(parked_, {})) {
     connection->release_used_claim();
     if (connection->wants_to_resume()) {
-      --resuming_;
       connection->resume();
     } else {
       still.push_back(std::move(connection));
@@ -462,7 +458,6 @@ void ClientServer::Impl::resume_parked() {
   // Connections that just had a turn go to the end of the queue.
   still.insert(still.end(), parked_.begin(), parked_.end());
   parked_ = std::move(still);
-  resuming_ = 0;
 }
 
 void ClientServer::Impl::continue_streams() {

@@ -60,8 +60,7 @@ struct ClientServerOptions {
   size_t response_bytes = 128 << 20;  // the memory of all unsent responses (output_budget.h)
   size_t large_frame_bytes = SIZE_MAX;  // of all connections that have a turn (frame_budget.h)
   int64_t silent_upload_ms = 30'000;    // within a large frame, if others wait for its memory
-  size_t max_uncapped_uploaders = SIZE_MAX;  // the number of BufferPermits
-  size_t max_uncapped_waiters = SIZE_MAX;    // further ones get a small receive buffer (receive_buffer.h)
+  size_t max_uncapped_uploaders = SIZE_MAX;  // the number of BufferPermits (receive_buffer.h)
   size_t read_ahead_bytes = 64 << 20;   // of all connections (backlog_watch.h)
   size_t max_event_bytes = 0;  // one that owes more than this of what nobody asked for is closed; 0: no limit
   int64_t work_quantum_us = 2000;  // of an address, a batch (work_shares.h)

@@ -293,8 +293,7 @@ void Connection::await_rest(std::string_view begun) {
   // On a slow link, the frame can take longer than the session timeout, and no ping can pass it.
   if (take_heard()) owner_.handler().on_backlog(id_, true, false);
   if (owner_.options().large_frame_bytes == SIZE_MAX) return;
-  if (!is_capped_ && !buffer_permit_) buffer_permit_ = owner_.take_buffer_permit();
-  if (!buffer_permit_) cap_input();
+  bound_receive_buffer();
   if (claim_.stage == FrameBudget::Stage::none) owner_.large_frames().request(claim_, length);
   uploaded_at_ = std::chrono::steady_clock::now();
   if (claim_.is_waiting()) park();
@@ -389,16 +388,17 @@ void Connection::drop() {
 void Connection::park() {
   parked_ = true;
   parked_at_ = std::chrono::steady_clock::now();
-  // A pipeline of smaller requests fills the buffer as an upload does. Such a client waits often and briefly,
-  // and the cap would slow it down on a long link, so it keeps its buffer unless many wait at once.
-  if (claim_.is_waiting() || (sends_much_ && owner_.is_crowded())) cap_input();
+  // A pipeline of smaller requests fills the buffer as an upload does.
+  if (sends_much_) bound_receive_buffer();
   owner_.park(shared_from_this());
   owner_.schedule_batch();
 }
 
-void Connection::cap_input() {
-  buffer_permit_.reset();
-  if (!std::exchange(is_capped_, true)) wire_->cap_input();
+void Connection::bound_receive_buffer() {
+  if (is_capped_ || buffer_permit_) return;
+  buffer_permit_ = owner_.take_buffer_permit();
+  is_capped_ = !buffer_permit_;
+  if (is_capped_) wire_->cap_input();
 }
 
 // Its end is looked out for: until then it counts against the limits of its address.

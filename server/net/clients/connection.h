@@ -55,8 +55,6 @@ class ConnectionOwner {
   virtual void schedule_batch() = 0;
   // Not read any more until resume(); the owner asks wants_to_resume() at its own pace.
   virtual void park(std::shared_ptr<Connection> connection) = 0;
-  // So many connections are parked that the memory limit has no room for another full receive buffer.
-  virtual bool is_crowded() const = 0;
   virtual BufferPermits::Permit take_buffer_permit() = 0;
   // Its connect request is there, and the handler awaits a service: let_in(), soon.
   virtual void await_service(std::shared_ptr<Connection> connection) = 0;
@@ -209,7 +207,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool deliver_first(jute::FrameSplitter& input);
   bool deliver_frames(jute::FrameSplitter& input, Turn& turn);
   void park();
-  void cap_input();
+  void bound_receive_buffer();
   void await_service();
   // Whether the frame that begins there may come in. Undecided: too little of it is there.
   enum class Admission { taken, undecided, refused };
