@@ -183,6 +183,67 @@ class Live(BrowserCase):
         self.click("Save")
         self.wait("the edit", lambda: client.get("/app")[0] == b"two edited")
 
+    def test_an_edit_spares_a_node_that_was_deleted_and_created_again(self):
+        client = self.client(self.start())
+        client.create("/app", b"old")
+        self.open("#/tree/app")
+        for number, (action, confirm) in enumerate((("Change data", "Save"), ("Edit the ACL", "Save the ACL"), ("Delete", "Delete"))):
+            self.click(action)
+            client.delete("/app")
+            client.create("/app", f"new-{number}".encode())
+            stat = client.exists("/app")
+            self.click(confirm, "dialog button")
+            self.wait("an answer", lambda: self.text("dialog [role=alert]") or not self.find("dialog").is_displayed())
+            self.assertEqual(client.exists("/app"), stat, action)
+            self.assertIn("The node has changed since it was shown.", self.text("dialog"))
+            self.click("Cancel")
+            self.wait_text(f"new-{number}", "pre.data")
+
+    def test_a_value_that_resembles_a_service_instance_does_not_break_the_view(self):
+        self.client(self.start()).create("/app/one", b'{"name": "a", "id": {"toString": 0}, "address": "b"}', makepath=True)
+        self.open("#/tree/app")
+        self.wait_text("one", ".children", 20)
+
+    def test_a_server_without_a_quorum_does_not_call_its_data_live(self):
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3)
+        self.addCleanup(ensemble.kill)
+        ensemble[1].settings.update({"admin.enableServer": "true", "admin.serverPort": self.port, "readonlymode.enabled": "true"})
+        ensemble.start()
+        self.client(ensemble[1]).create("/app", b"one")
+        for number in (2, 3):
+            ensemble.kill(number)
+        self.open()
+        self.wait_text("read-only", "#place")
+        self.script("location.hash = '#/tree/app'")
+        self.wait_text("one", "pre.data")
+        self.wait_text("this server has no quorum", "#connection", 20)
+        self.assertEqual(self.text("#freshness"), "Outdated")
+        ensemble[2].start()
+        self.wait("no notice", lambda: (self.text("#connection"), self.text("#freshness")) == ("", "Live"))
+
+    def test_health_keeps_the_time_of_its_values_when_the_tab_returns(self):
+        server = self.start()
+        self.open()
+        self.wait_text("Servers", "main")
+        server.kill()
+        self.wait_text("has not responded since", "h1")
+        headline = self.text("h1")
+        self.script("document.dispatchEvent(new Event('visibilitychange'))")
+        self.browser.execute_async_script("setTimeout(arguments[0], 6000)")  # longer than the silence that the page tolerates
+        self.assertEqual(self.text("h1"), headline)
+
+    def test_with_isolation_a_local_page_sees_no_user_names_or_etcd_keys(self):
+        server = self.start({"paddock.isolation": "true", "paddock.console.tree": "true", "paddock.etcd.port": free_port()})
+        client = self.client(server)
+        client.add_auth("digest", "web-user:pw")
+        client.create("/web", acl=[make_digest_acl("web-user", "pw", all=True)])
+        self.open("#/etcd")
+        self.wait_text("Key names are hidden", seconds=20)
+        self.click("Sessions")
+        self.wait_text("127.0.0.1", ".sessions")
+        self.assertNotIn("web-user", self.text())
+        self.assertIn("(hidden)", self.text(".sessions"))
+
     def test_a_view_says_that_it_is_outdated_until_the_server_is_back(self):
         server = self.start()
         self.client(server).create("/app", b"one")

@@ -148,8 +148,11 @@ void Console::log_in(const http::Request& request, const http::Reply& reply) {
   const bool is_given = asked.is_object() && given != asked.end() && given->is_string();
   boost::asio::post(
       loop_, [this, login = is_given ? given->get<std::string>() : std::string(), address = request.address,
-              is_local = request.is_local, is_refresh = console::is_refresh(request),
-              reply] { sessions_.enter(login, address, is_local, is_refresh, view_, reply); });
+              is_local = request.is_local, is_refresh = console::is_refresh(request), reply] {
+        // With isolation, a page on the server's own machine sees no more than its login may.
+        const bool is_trusted = is_local && !view_.report().ports.isolation.is_on;
+        sessions_.enter(login, address, is_trusted, is_refresh, view_, reply);
+      });
 }
 
 // --- Once a second

@@ -1,5 +1,5 @@
 // Edits the ACL of a node. The change applies only if the ACL still has the version that was shown.
-import {ask} from './api.js';
+import {askToChange} from './api.js';
 import {openForm} from './dialog.js';
 import {h, shown} from './dom.js';
 
@@ -52,7 +52,7 @@ export function editAcl(path, node, done) {
     h('p', {class: 'soft'}, 'The scheme “auth” stands for the user who is logged in here. A “digest” id is user:hash. The ACL does not apply to the children.'),
     warning], async () => {
     if (entries.size === 0) throw new Error('An ACL needs at least one entry.');
-    await ask('change', {body: {do: 'set_acl', path, version: node.stat.aversion, acl: read()}});
+    await askToChange(node.stat, {do: 'set_acl', path, version: node.stat.aversion, acl: read()});
     done();
   }, 'Save the ACL');
 }

@@ -75,6 +75,13 @@ export async function ask(name, {query, body, isRefresh} = {}) {
   }
 }
 
+// Changes the node that had `stat`. The version alone would also match a node that was deleted and created again.
+export async function askToChange(stat, body) {
+  const {nodes: [now]} = await ask('nodes', {body: {paths: [body.path]}});
+  if (now?.czxid && now.czxid !== stat.czxid) throw new Refusal('BadVersion');
+  return ask('change', {body});
+}
+
 // As ask(), for a read that a view repeats. It waits while the tab is hidden, and postpones the session's idle limit only if the
 // user has done something since the last one.
 export async function poll(name, request) {

@@ -1,5 +1,5 @@
 // Changes: what is different is shown first, and the change is made against the version that was shown.
-import {ask} from './api.js';
+import {ask, askToChange} from './api.js';
 import {difference, fromBase64, textOf, toBase64} from './data.js';
 import {openForm} from './dialog.js';
 import {command, h, quoted, shown} from './dom.js';
@@ -24,13 +24,13 @@ const ACTIONS = {
       return openForm('This data is not text', [h('p', null, 'A shell can write it from a file:'), command('set', '-f', 'FILE', '-v', String(node.stat.version), path)], async () => {}, 'Close');
     const edited = editor(data, 'Data');
     openForm(['Change the data of ', shown(path)], edited.element, async () => {
-      await ask('change', {body: {do: 'set', path, version: node.stat.version, data: toBase64(edited.read())}});
+      await askToChange(node.stat, {do: 'set', path, version: node.stat.version, data: toBase64(edited.read())});
       done();
     }, 'Save');
   },
   back(path, node, done) {
     openForm(['Restore the data of ', shown(path)], difference(fromBase64(node.data), fromBase64(node.target.data)), async () => {
-      await ask('change', {body: {do: 'set', path, version: node.stat.version, data: node.target.data}});
+      await askToChange(node.stat, {do: 'set', path, version: node.stat.version, data: node.target.data});
       done();
     }, 'Save');
   },
@@ -59,7 +59,7 @@ const ACTIONS = {
   },
   delete(path, node, done) {
     openForm(['Delete ', shown(path)], difference(fromBase64(node.data), null), async () => {
-      await ask('change', {body: {do: 'delete', path, version: node.stat.version}});
+      await askToChange(node.stat, {do: 'delete', path, version: node.stat.version});
       location.hash = link('tree', path.slice(0, path.lastIndexOf('/')) || '/');
       done();
     }, 'Delete');

@@ -1,8 +1,9 @@
 // The etcd keyspace: its size, what fills it, and the calls of this server's etcd clients.
-import {authorization, fetchJson} from './api.js';
+import {fetchJson} from './api.js';
 import {bytes, complaint, count, decimal, h, patch, shown, table} from './dom.js';
 import {findings} from './health.js';
 import {listen} from './live.js';
+import {loginHeaders} from './load.js';
 import {refresh} from './refresh.js';
 
 const EVERY_MS = 2000;
@@ -76,7 +77,7 @@ export function etcd(view) {
 
   let samples = [];
   async function look() {
-    const now = await fetchJson('console/etcd', {headers: {Authorization: authorization()}}), last = samples.at(-1);
+    const now = await fetchJson('console/etcd', {headers: loginHeaders()}), last = samples.at(-1);
     // A restart resets the counters.
     const continues = last && totalCalls(now) >= totalCalls(last) && now.events >= last.events && now.at - last.at < SAMPLES * EVERY_MS;
     samples = [...(continues ? samples : []), now].slice(-SAMPLES);

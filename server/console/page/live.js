@@ -7,6 +7,8 @@ export const state = {picture: null, moments: [], stepMs: 10000, silentSince: nu
 
 let source = null;
 let heardAt = Date.now();
+// A tab that was hidden has not listened, so the silence counts from its return.
+let shownAt = 0;
 
 const tell = () => listeners.forEach((listener) => listener(state));
 
@@ -36,7 +38,7 @@ function open() {
 export function start() {
   if (!document.hidden) open();
   setInterval(() => {
-    if (document.hidden || Date.now() - heardAt < SILENCE_MS) return;
+    if (document.hidden || Date.now() - Math.max(heardAt, shownAt) < SILENCE_MS) return;
     state.silentSince ??= heardAt;
     // After a refusal the browser does not try again by itself.
     if (source.readyState === EventSource.CLOSED) open();
@@ -44,7 +46,7 @@ export function start() {
   }, 1000);
   document.addEventListener('visibilitychange', () => {
     if (document.hidden) return source?.close();
-    heard();
+    shownAt = Date.now();
     open();
   });
 }

@@ -12,11 +12,12 @@ let commands = '';
 
 // The admin port hides nothing from callers on its own machine. With isolation, the page declines that privilege by marking its
 // request as forwarded, so that it shows only the paths that its login may read.
-export async function get(name, query = {}) {
+export function loginHeaders() {
   const isIsolated = state.picture?.servers.find((server) => server.self)?.isolation ?? true;
-  return fetchJson(`${commands}/${name}?${new URLSearchParams(query)}`,
-    {headers: {Authorization: authorization(), ...(isIsolated && {Forwarded: 'for=unknown'})}});
+  return {Authorization: authorization(), ...(isIsolated && {Forwarded: 'for=unknown'})};
 }
+
+export const get = (name, query = {}) => fetchJson(`${commands}/${name}?${new URLSearchParams(query)}`, {headers: loginHeaders()});
 async function post(name, body) {
   const response = await fetch(`${commands}/${name}`, {method: 'POST', body: JSON.stringify(body), headers: {Authorization: authorization()}});
   const answer = await response.json();

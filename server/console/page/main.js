@@ -57,11 +57,19 @@ function drawPlace(host, picture) {
   if (place.textContent !== text) place.replaceChildren(shown(text));
 }
 
+// A server without a quorum still answers from its own copy of the data, which no longer follows the ensemble.
+function detachedText() {
+  const mode = live.state.picture?.servers.find((server) => server.self)?.mode;
+  const showsData = ['tree', 'locks', 'services', 'etcd'].includes(nameOf(parse(location.hash)));
+  if (!showsData || (mode !== 'read-only' && mode !== null)) return '';
+  return `This view may be outdated, because this server ${mode ? 'has no quorum' : 'is not serving'}. See Health, or use another server.`;
+}
+
 function outdatedText() {
   const {silentSince} = live.state, part = outdated();
   // The first view says so itself.
   if (silentSince && nameOf(parse(location.hash)) === 'health') return '';
-  if (!part) return silentSince ? `No response from this server since ${clock(silentSince)}. Trying again.` : '';
+  if (!part) return silentSince ? `No response from this server since ${clock(silentSince)}. Trying again.` : detachedText();
   const cause = part.error?.message ?? 'The server is slow to respond.';
   return `This view is outdated: it was last updated at ${clock(part.updatedAt)}. ${cause[0].toUpperCase()}${cause.slice(1).replace(/\.?$/, '.')}`;
 }

@@ -165,7 +165,9 @@ const groupOf = (nodes, known) => table('Members', [{name: 'Member'}, {name: 'Cl
 function instanceOf({data}) {
   try {
     const value = JSON.parse(data);
-    return typeof value.name === 'string' && 'id' in value && 'address' in value ? value : undefined;
+    // An object in one of these fields may have no text form.
+    const isPlain = [value.id, value.address, value.port, value.sslPort].every((field) => field !== Object(field));
+    return isPlain && typeof value.name === 'string' && 'id' in value && 'address' in value ? value : undefined;
   } catch {
     return undefined;
   }
