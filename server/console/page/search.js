@@ -7,6 +7,8 @@ import {join, lineage, link} from './route.js';
 
 const MAX_MATCHES = 200, MAX_NODES = 500000;
 const DRAW_MS = 250;
+// Steps without a pause keep the server's event loop busy, which raises the p99 latency of its clients.
+const PAUSE_PER_STEP = 2, MAX_PAUSE_MS = 25;
 
 function addChildren(run, parent, names) {
   const part = run.text.toLowerCase();
@@ -25,7 +27,9 @@ async function walk(run, onStep) {
     }
     await visible();
     const paths = oneRequest(run.paths, next);
+    const began = performance.now();
     const {listings} = await ask('listings', {body: {paths}});
+    const pause = Math.min(PAUSE_PER_STEP * (performance.now() - began), MAX_PAUSE_MS);
     for (const [at, names] of listings.entries()) {
       if (!names.error) addChildren(run, paths[at], names);
       else if (names.error === 'TooManyChildren') ++run.tooLarge;
@@ -33,6 +37,7 @@ async function walk(run, onStep) {
     }
     next += listings.length;
     onStep();
+    await new Promise((resolve) => { setTimeout(resolve, pause); });
   }
 }
 
