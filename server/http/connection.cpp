@@ -71,7 +71,10 @@ void Connection::read() {
   std::string& space = worker_.read_buffer_;
   space.resize(kReadBytes);
   boost::system::error_code error;
-  const size_t count = stream_.read_some(boost::asio::buffer(space), error);
+  const size_t wanted =
+      responder_->may_need_small_buffer && !is_in_burst_ ? net::kFirstReadBytes : kReadBytes;
+  const size_t count = stream_.read_some(boost::asio::buffer(space, wanted), error);
+  is_in_burst_ = count >= net::kFirstReadBytes;
   if (error == boost::asio::error::eof && session_ && responder_->limits.serves_half_closed) {
     input_ended_ = true;
     session_->end_input();

@@ -12,6 +12,11 @@
 
 namespace paddock::net {
 
+// One read of 64 KiB can make the kernel enlarge the buffer to a megabyte, before the server has seen that an
+// upload begins. A connection that may need a cap therefore begins each burst with a read of this size, which
+// is below the ten segments from which the kernel tunes the buffer.
+inline constexpr size_t kFirstReadBytes = 8 << 10;
+
 // Keeps the buffer at its present size, which is 128 KiB before it has grown, for as long as the connection
 // lasts. A smaller size would drop packets that the client was allowed to send. Its retransmissions would
 // then back off for up to two minutes, and it would look dead. A failure leaves the buffer as it was.

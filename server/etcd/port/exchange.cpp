@@ -93,7 +93,7 @@ etcd::CallEvent& ConnectionState::add_event(etcd::CallEvent::Kind kind, uint32_t
 }
 
 void ConnectionState::note_upload() {
-  if (needs_small_buffer || buffer_permit) return;
+  if (!std::exchange(may_need_small_buffer, false)) return;
   buffer_permit = calls.memory->buffer_permits.take(calls.limits.max_uncapped_uploaders);
   needs_small_buffer = !buffer_permit;
 }

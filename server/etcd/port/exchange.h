@@ -56,7 +56,9 @@ class ConnectionState final : public http::Responder {
   ConnectionState(http::ThreadState& state, CallState& shared, uint64_t connection, etcd::Caller client)
       : Responder(state, shared.limits, connection),
         calls(shared),
-        caller(std::make_shared<const etcd::Caller>(std::move(client))) {}
+        caller(std::make_shared<const etcd::Caller>(std::move(client))) {
+    may_need_small_buffer = shared.limits.max_uncapped_uploaders != SIZE_MAX;
+  }
 
   Result<std::unique_ptr<http::Session>> open_session(std::string_view first_bytes) override;
   void begin_head() override { head_.clear(); }

@@ -158,7 +158,10 @@ void Connection::read() {
   if ((language_ == Language::either || phase_ == Phase::securing) && !find_language()) return;
   jute::FrameSplitter& input = begun_ ? *begun_ : owner_.scratch();
   error_code error;
-  const size_t count = wire_->read_some(input.space(begun_ ? kReadBehindBegun : kReadBytes), error);
+  std::span<char> space = input.space(begun_ ? kReadBehindBegun : kReadBytes);
+  if (!is_in_burst_ && may_need_cap()) space = space.first(kFirstReadBytes);
+  const size_t count = wire_->read_some(space, error);
+  is_in_burst_ = count >= kFirstReadBytes;
   if (count == 0) return error == asio::error::would_block ? arm_read() : lose();
   owner_.counters().bytes_received += count;
   owner_.schedule_batch();
@@ -394,8 +397,12 @@ void Connection::park() {
   owner_.schedule_batch();
 }
 
+bool Connection::may_need_cap() const {
+  return !is_capped_ && !buffer_permit_ && owner_.options().max_uncapped_uploaders != SIZE_MAX;
+}
+
 void Connection::bound_receive_buffer() {
-  if (is_capped_ || buffer_permit_) return;
+  if (!may_need_cap()) return;
   buffer_permit_ = owner_.take_buffer_permit();
   is_capped_ = !buffer_permit_;
   if (is_capped_) wire_->cap_input();

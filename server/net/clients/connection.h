@@ -207,6 +207,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool deliver_first(jute::FrameSplitter& input);
   bool deliver_frames(jute::FrameSplitter& input, Turn& turn);
   void park();
+  bool may_need_cap() const;
   void bound_receive_buffer();
   void await_service();
   // Whether the frame that begins there may come in. Undecided: too little of it is there.
@@ -242,6 +243,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool has_large_buffer_ = false;  // begun_ was sized for a claimed frame that has been delivered
   bool sends_first_ = false;       // see detect_blocked_sender()
   bool sends_much_ = false;        // its last read was large
+  bool is_in_burst_ = false;       // see kFirstReadBytes
   bool is_capped_ = false;         // its receive buffer
   int32_t deadlines_ = 1;
   size_t deferred_bytes_ = 0;
