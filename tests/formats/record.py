@@ -42,7 +42,7 @@ from partition import enter_namespaces
 
 FEATURES = ["history", "backups", "etcd", "merged_tables", "backup_time", "offline_restore", "entry_point", "agent",
             "end_record", "scrub", "changed_timeouts", "ended_leases", "members", "agent_nodes", "compressed_tables",
-            "wal_dir", "dead_hosts", "init", "exports"]
+            "wal_dir", "dead_hosts", "init", "exports", "isolation"]
 DIRECTORY = Path("/run/sample")  # enter_namespaces() mounts an empty /run
 EPHEMERAL, CONTAINER, WITH_TTL = 1, 4, 5
 LONGEST_TTL_MS = 2**40 - 1  # 34 years
@@ -275,6 +275,8 @@ def record(deployment):
         expected["dead_host"] = record_dead_host(deployment)
     if "init" in deployment.features:
         record_init(deployment)
+    if "isolation" in deployment.features:
+        deployment.paddock(None, "init", DIRECTORY / "isolated", "zk1", "zk2", "zk3", "--isolate", "--client", "web", "--reader", "monitor")
     if "exports" in deployment.features:
         expected["exported"] = record_exports(deployment)
     return expected | {"written_by": run(deployment.programs / "paddockd", "--version").strip()}

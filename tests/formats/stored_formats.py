@@ -219,6 +219,13 @@ class StoredFormats(cases.ServerCase):
         self.assertEqual([path for path, content in kept.items() if path.read_bytes() != content], [])
         self.assertIn("Round 2 of 3", deployment.paddock(None, "init", prod, "--new-ca"))
 
+    @for_each_sample("isolation")
+    def test_init_gives_a_new_server_the_isolation_and_the_readers(self, deployment, _):
+        isolated = deployment.directory / "isolated"
+        self.assertIn("# Readers: monitor", deployment.paddock(None, "init", isolated, "zk4", "zk5"))
+        settings = (isolated / "servers/zk4/zoo.cfg").read_text().splitlines()
+        self.assertLessEqual({"paddock.isolation=true", "paddock.reader.monitor=CN=monitor"}, set(settings))
+
     @for_each_sample("exports")
     def test_each_export_is_loaded_with_its_acls(self, deployment, expected):
         def exported(znodes):
