@@ -141,11 +141,11 @@ class Responder {
 
   ThreadState& thread;
   const Limits& limits;
-  const uint64_t id;      // of the connection
+  const uint64_t id;  // of the connection
   // Once it is set, the connection caps its receive buffer (server/net/receive_buffer.h).
   bool needs_small_buffer = false;
   bool may_need_small_buffer = false;  // a later request may set the former
-  std::string rejection;  // why a stream was reset; not yet logged
+  std::string rejection;               // why a stream was reset; not yet logged
 };
 
 }  // namespace paddock::http
