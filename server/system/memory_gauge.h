@@ -60,7 +60,7 @@ class MemoryGauge {
   // As of the last measurement. Both are 0 without a limit.
   int64_t limit_bytes() const { return limit_; }
   int64_t data_bytes() const { return used_bytes_ - measured_.history_bytes; }
-  // What the sockets take of limit_bytes(). They first use the gap between that and the group's limit.
+  // The sockets' share of limit_bytes(). They first use the gap between that and the group's limit.
   int64_t socket_bytes() const { return socket_bytes_; }
   // The limit that ZooKeeper's writes are held to, and the memory that counts against it. 0: there is none.
   int64_t enforced_limit_bytes() const;

@@ -375,7 +375,7 @@ class Live(BrowserCase):
         self.assertIn("Not searched: the children of 1 node", self.text(".results"))
         self.click("Back to the tree")
 
-        # What is on the screen goes when the top-level node closes, although no stat below it changes.
+        # The page drops its contents when the top-level node closes, although no stat below it changes.
         self.script("location.hash = '#/tree/shop/shop-secret'")
         self.wait_text("shop-secret-holder")
         client.set_acls("/shop", [make_digest_acl("web", "pw", all=True)])
