@@ -174,7 +174,10 @@ class Health(cases.ServerCase):
         ensemble = Ensemble(self.directory, [cases.options.server] * 3, {"sessionSecretFile": secret}, observers=(3,))
         self.addCleanup(ensemble.kill)
         ensemble[1].settings["paddock.isolation"] = ensemble[2].settings["paddock.isolation"] = "true"
-        ensemble.start()
+        ensemble[1].start()
+        self.wait_for("server 1 listens", lambda: "event=listening" in ensemble[1].log_path.read_text(), PATIENCE_S)
+        self.assertNotIn("isolation_weakened", findings(ensemble[1])[0], "an empty tree without a leader says nothing about the ensemble")
+        ensemble.start(2, 3)
         self.wait_named(ensemble, "isolation_differs", 3)
         self.wait_named(ensemble, "isolation_weakened", 1, 2)
         self.assertEqual(paddock("-s", f"127.0.0.1:{ensemble[1].port}", "setAcl", "/", "world:anyone:r").returncode, 0)

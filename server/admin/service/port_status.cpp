@@ -113,7 +113,8 @@ reports::PortsReport PortStatus::report() const {
   if (are_services_hidden(parts_.settings.discovery, parts_.replica.state()))
     report.hidden_services = parts_.settings.discovery.base_path;
   report.isolation = isolation_report(parts_.settings);
-  report.isolation.has_open_root = is_root_open(parts_.replica.state());
+  // A server that does not serve may have an empty or outdated tree.
+  report.isolation.has_open_root = parts_.replica.serving() && is_root_open(parts_.replica.state());
   return report;
 }
 
