@@ -35,7 +35,7 @@ constexpr auto kPhrases = std::to_array<Phrase>({
     {"large_answer", "limit",
      "The response to {op} of {path} from {address} has {bytes} bytes, more than {key}: {done}"},
     {"leading", "election", "This server leads: {phase}"},
-    {"listening", "server", "Listening for clients on port {port}"},
+    {"listening", "server", "Listening for clients on {ports}"},
     {"limit_reached", "limit", "{address} has reached the limit {key}={limit}"},
     {"link_lost", "link", "A connection to another server has failed: {reason}"},
     {"looking", "election", "An election has begun: {reason}"},
@@ -83,6 +83,19 @@ std::string phase_text(const std::string& phase) {
   return phase == "broadcast" ? "synchronized" : phase;
 }
 
+// The log has 0 for a port that is not open.
+std::string ports_text(const logging::Event& event) {
+  const std::string plain = text_of(event, "port");
+  const std::string secure = text_of(event, "secure_port");
+  if (secure.empty() || secure == "0") return plain == "0" ? "no ZooKeeper port" : "port " + plain;
+  return (plain == "0" ? "" : "port " + plain + " and ") + "port " + secure + " (TLS)";
+}
+
+std::string placeholder_text(const logging::Event& event, std::string_view name) {
+  if (name == "phase") return phase_text(text_of(event, name));
+  return name == "ports" ? ports_text(event) : text_of(event, name);
+}
+
 std::string filled(std::string_view phrase, const logging::Event& event) {
   std::string text;
   while (true) {
@@ -90,8 +103,7 @@ std::string filled(std::string_view phrase, const logging::Event& event) {
     text += phrase.substr(0, begin);
     if (begin == std::string_view::npos) return text;
     const size_t end = phrase.find('}', begin);
-    const std::string_view name = phrase.substr(begin + 1, end - begin - 1);
-    text += name == "phase" ? phase_text(text_of(event, name)) : text_of(event, name);
+    text += placeholder_text(event, phrase.substr(begin + 1, end - begin - 1));
     phrase.remove_prefix(end + 1);
   }
 }

@@ -31,6 +31,17 @@ TEST_CASE("an event shows neither the name of its remark nor ZAB's name of a pha
         "This server follows server 3: synchronized");
 }
 
+TEST_CASE("the event of the client ports names only those that are open") {
+  const auto text = [](int port, int secure_port) {
+    return described("listening", {{"port", port}, {"secure_port", secure_port}}).text;
+  };
+  CHECK(text(2181, 0) == "Listening for clients on port 2181");
+  CHECK(text(0, 2281) == "Listening for clients on port 2281 (TLS)");
+  CHECK(text(2181, 2281) == "Listening for clients on port 2181 and port 2281 (TLS)");
+  CHECK(text(0, 0) == "Listening for clients on no ZooKeeper port");
+  CHECK(described("listening", {{"port", 2182}}).text == "Listening for clients on port 2182");
+}
+
 TEST_CASE("an event without a phrase lists its fields") {
   const EventDescription other = described("new_event", {{"from", logging::hex(1)}, {"reason", "a test"}});
   CHECK(other.kind == "server");

@@ -76,8 +76,8 @@ std::string_view program_advice(ErrorCode err) {
     case ErrorCode::no_auth:
       // To the server, a wrong digest password is just another identity.
       return "an ACL denies access; log in with --digest, --sasl, --kerberos or --cert, or check the user "
-             "and password of your login. If those are right, an administrator must create the parent znode "
-             "or grant you access to it";
+             "and password of your login. If those are right, another application may own this name, or an "
+             "administrator must create the parent znode or grant you access to it";
     case ErrorCode::invalid_acl:
       return "the server rejects --acl; the scheme 'auth' requires a login";
     case ErrorCode::no_node:
