@@ -9,6 +9,7 @@ from manual.transcripts import scripts
 class Job(Enum):
     """Each value has the task in a reader's words, and the page and the heading of its commands."""
 
+    INSTALL_ARCHIVE = "Install the archive as a service", "installing.md", "Install the archive as a service"
     CREATE = "Create a secure ensemble", "secure-ensemble.md", "Create a secure ensemble"
     BOOTSTRAP = "Create an ensemble by hand", "secure-ensemble.md", "Create an ensemble by hand"
     CREATE_WITH_OWN_CA = "Create an ensemble with your own CA", "tls.md", "Create an ensemble with your own CA"

@@ -83,6 +83,7 @@ class KeysCase(JobCase):
         self.check_writer()
         before = self.starts()
         self.assertIn("# Clients: shop web", self.follow(Job.REVOKE))
+        self.assertIn("installed the revocations", self.shell(install(stopped)))
         self.assertEqual((self.starts(), self.check_writer()), (before, []))
         self.restart(stopped, "start")
         self.shell(install("zk1", directory="outdated"))

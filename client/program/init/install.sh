@@ -284,6 +284,12 @@ The server does not confirm its readers. Read its log. If it runs an earlier rel
   done
 }
 
+report_access() {
+  [ ! -e $revoked ] || say "installed the revocations"
+  [ -z "$(wanted admins)" ] || say "installed the administrators"
+  ! has_readers || say "installed the readers"
+}
+
 find_digest() {
   algorithm=$(setting '\(zookeeper\.\)\?DigestAuthenticationProvider.digestAlg' "$config" | tr -dc '[:alnum:]' | tr '[:lower:]' '[:upper:]')
   case $algorithm in '' | SHA) algorithm=SHA1 ;; esac
@@ -401,7 +407,8 @@ fi
 
 [ "$(id -u)" = 0 ] || fail "run this script as root, or name a host, as in: sh $0 root@HOST"
 { id paddock && command -v paddockd; } >/dev/null 2>&1 ||
-  fail "install the packages first: apt install ./paddockd_*.deb ./paddock_*.deb"
+  fail "install the packages first: apt install ./paddockd_*.deb ./paddock_*.deb
+On other distributions, see docs/installing.md#install-the-archive-as-a-service"
 
 # servers-ca.pem marks a complete installation.
 installed=false config=zoo.cfg host_rounds=0 host_password=0
@@ -501,9 +508,7 @@ else
   fi
   if is_running && [ "$option" != --restart ]; then
     confirm_isolation
-    [ ! -e $revoked ] || say "installed the revocations"
-    [ -z "$(wanted admins)" ] || say "installed the administrators"
-    ! has_readers || say "installed the readers"
+    report_access
     ! has_round || [ -n "$unfit" ] || say "installed the certificate"
     has_round || [ -n "$obstacle" ] || say "the certificate and round $round of --new-ca need install.sh --restart"
     $has_password || say "the new super password needs install.sh --restart"
@@ -539,6 +544,7 @@ if $installed && [ "$option" = --restart ]; then
   wait_until_serving >/dev/null || fail "the server does not serve again. Read its log, and repair it before you restart another"
   say "restarted server $(cat myid)"
 elif [ "$option" = --no-start ] || [ -e "$data/paddock" ]; then
+  ! $installed || report_access
   say "installed server $(cat myid); to start it: systemctl enable --now paddockd"
 else
   systemctl --quiet enable --now paddockd

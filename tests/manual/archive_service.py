@@ -1,0 +1,52 @@
+#!/usr/bin/python3
+"""Follows the manual from the archive to a secure ensemble, on hosts without the Debian packages.
+
+  archive_service.py SERVER --packages DIRECTORY     SERVER: the paddockd that was packaged
+"""
+import shutil
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from manual.catalog import Job
+from manual.hosts import isolate
+from manual.jobs import JobCase
+from manual.secure_ensemble import FIRST
+
+
+class ArchiveService(JobCase):
+    has_packages = False
+
+    def install_archive(self, name):
+        [archive] = cases.options.packages.glob("*.tar.gz")
+        [commands] = Job.INSTALL_ARCHIVE.blocks()
+        shutil.copy(archive, self.hosts[name].home)
+        self.hosts[name].run(f"umask 077\n{commands}")  # as on a hardened host
+
+    def test_an_ensemble_is_created_backed_up_and_upgraded(self):
+        self.shell("paddock init trial zk1")
+        self.assertIn("docs/installing.md#install-the-archive-as-a-service", self.shell("sh trial/servers/zk1/install.sh root@zk1", code=1))
+        for name in FIRST:
+            self.hosts[name].run("mount -t tmpfs -o mode=755 none /opt")
+            self.install_archive(name)
+        self.create()
+        self.start_writer()
+        self.do(self.schedule_backups, self.upgrade)
+
+    def schedule_backups(self):
+        self.follow(Job.SCHEDULE_BACKUPS)
+
+    def upgrade(self):
+        """The archive replaces the files of a running server."""
+        for name in self.leader_last():
+            self.install_archive(name)
+            self.shell(f"paddock drain {name}:2281; ssh {name} systemctl restart paddockd; paddock -s {name}:2281 wait-ready")
+            self.wait_healthy()
+        self.assert_servers_run("/opt/paddock/bin")
+
+
+if __name__ == "__main__":
+    cases.parse(("--packages", {"type": Path, "required": True}))
+    isolate()
+    cases.run()
