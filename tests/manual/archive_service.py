@@ -29,7 +29,10 @@ class ArchiveService(JobCase):
         self.assertIn("docs/installing.md#install-the-archive-as-a-service", self.shell("sh trial/servers/zk1/install.sh root@zk1", code=1))
         for name in FIRST:
             self.hosts[name].run("mount -t tmpfs -o mode=755 none /opt")
+            self.hosts[name].run("mkdir -p /etc/needrestart/conf.d")
             self.install_archive(name)
+            # The manual's procedures without `paddock init` write to these directories.
+            self.hosts[name].run("test -x /etc/paddock -a -w /var/lib/paddock -a -r /etc/needrestart/conf.d/paddock.conf", user="paddock")
         self.create()
         self.start_writer()
         self.do(self.schedule_backups, self.upgrade)
