@@ -83,6 +83,7 @@ class KeysCase(JobCase):
         self.check_writer()
         before = self.starts()
         self.assertIn("# Clients: shop web", self.follow(Job.REVOKE))
+        self.hosts[stopped].run("grep CN=web /etc/paddock/revoked-certificates")
         self.assertIn("installed the revocations", self.shell(install(stopped)))
         self.assertEqual((self.starts(), self.check_writer()), (before, []))
         self.restart(stopped, "start")
