@@ -18,18 +18,22 @@ from manual.secure_ensemble import FIRST
 class ArchiveService(JobCase):
     has_packages = False
 
+    def run_commands(self, name, code=0):
+        [commands] = Job.INSTALL_ARCHIVE.blocks()
+        return self.hosts[name].run(f"umask 077\n{commands}", code=code)  # as on a hardened host
+
     def install_archive(self, name):
         [archive] = cases.options.packages.glob("*.tar.gz")
-        [commands] = Job.INSTALL_ARCHIVE.blocks()
         shutil.copy(archive, self.hosts[name].home)
-        self.hosts[name].run(f"umask 077\n{commands}")  # as on a hardened host
+        self.run_commands(name)
 
     def test_an_ensemble_is_created_backed_up_and_upgraded(self):
         self.shell("paddock init trial zk1")
         self.assertIn("docs/installing.md#install-the-archive-as-a-service", self.shell("sh trial/servers/zk1/install.sh root@zk1", code=1))
         for name in FIRST:
             self.hosts[name].run("mount -t tmpfs -o mode=755 none /opt")
-            self.hosts[name].run("mkdir -p /etc/needrestart/conf.d")
+            self.assertIn("paddock-*.tar.gz", self.run_commands(name, code=2))  # the archive is not there yet
+            self.hosts[name].run("test ! -L /usr/bin/paddockd")
             self.install_archive(name)
             # The manual's procedures without `paddock init` write to these directories.
             self.hosts[name].run("test -x /etc/paddock -a -w /var/lib/paddock -a -r /etc/needrestart/conf.d/paddock.conf", user="paddock")
@@ -43,7 +47,9 @@ class ArchiveService(JobCase):
     def upgrade(self):
         """The archive replaces the files of a running server."""
         for name in self.leader_last():
+            self.hosts[name].run("chmod 700 /var/lib/paddock")
             self.install_archive(name)
+            self.assertEqual(self.hosts[name].run("stat -c %a /var/lib/paddock").strip(), "700")
             self.shell(f"paddock drain {name}:2281; ssh {name} systemctl restart paddockd; paddock -s {name}:2281 wait-ready")
             self.wait_healthy()
         self.assert_servers_run("/opt/paddock/bin")
