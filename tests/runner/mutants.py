@@ -105,6 +105,8 @@ def guard(name: str, change: re.Match[str]) -> tuple[str, str]:
 def locate(name: str, file: str, excerpt: str, squeezed: str) -> list[Wrap]:
     old, changes, done = "", [], 0
     for change in CHANGE.finditer(excerpt):
+        if change["old"] and not change["new"] and not change["old"].rstrip().endswith((";", "}")):
+            raise MutantError(f"{name} removes part of a statement in {file}; replace the expression with [-old-]{{+new+}}")
         old += squeeze(excerpt[done:change.start()])
         begin = len(old)
         old += squeeze(change["old"] or "")

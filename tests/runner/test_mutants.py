@@ -56,6 +56,7 @@ class Switches(InTemporaryTree):
     def test_a_mutant_that_does_not_apply_is_named(self):
         for excerpts, problem in ((["[-walk();-]"], "m0: .* nowhere"), (["[-stop();-]"], "m0: .* more than once"),
                                   (["run();"], "m0 marks no change"), (["{+return;+} run();"], "m0 has no switch"),
+                                  (["a [-&& b-]"], r"m0 removes part of a statement .*\[-old-\]\{\+new\+\}"),
                                   (["[-a && b-]{+c+}", "[-b) run();-]"], "m1 and m0 overlap")):
             with self.subTest(problem), self.assertRaisesRegex(MutantError, problem):
                 self.switched(*excerpts)
