@@ -8,6 +8,38 @@
 #include "client/pipelined_reads.h"
 #include "protocol/base/paths.h"
 
+namespace paddock::facade {
+namespace {
+
+// Only a create shows whether an ACL allows it. A transaction that creates one node twice always fails, and
+// it fails with NodeExists only after the checks of the parent have passed.
+client::Async<std::set<std::string>> probe_creates(client::ClientPtr zk, std::vector<std::string> paths,
+                                                   client::Limits limits) {
+  struct Probes {
+    explicit Probes(const boost::asio::any_io_executor& executor) : answered(executor) {}
+    client::Wakeup answered;
+    size_t in_flight = 0;
+    std::set<std::string> permitted;
+  };
+  const auto probes = std::make_shared<Probes>(zk->executor());
+  for (const std::string& path : paths) {
+    client::Transaction twice;
+    twice.create(path, "");
+    twice.create(path, "");
+    const auto take = [probes, path](const client::Outcome<std::vector<client::TxnResult>>& outcome) {
+      if (outcome.err == ErrorCode::node_exists) probes->permitted.insert(path);
+      if (--probes->in_flight == 0) probes->answered.notify();
+    };
+    ++probes->in_flight;
+    zk->multi(twice.ops(), take);
+  }
+  if (probes->in_flight > 0) co_await probes->answered.wait(limits);
+  co_return probes->permitted;
+}
+
+}  // namespace
+}  // namespace paddock::facade
+
 namespace paddock {
 inline namespace v1 {
 namespace write_batching {
@@ -44,6 +76,17 @@ std::set<std::string> missing_nodes(const Connection& zk, const std::set<std::st
     return Expected<>();
   });
   return missing;
+}
+
+std::set<std::string> permitted_creates(const Connection& zk, const std::vector<std::string>& paths,
+                                        const Timeout& timeout) {
+  std::set<std::string> permitted;
+  facade::perform<void>(facade::Core::of(zk), {"create", "/", timeout}, [&](const facade::Call& call) {
+    permitted =
+        call.zk().run([&] { return facade::probe_creates(call.zk().client(), paths, call.limits()); });
+    return Expected<>();
+  });
+  return permitted;
 }
 
 Expected<> try_request_size(const Connection& zk, size_t bytes, const Timeout& timeout) {

@@ -33,6 +33,11 @@ Commit commit(const Connection& zk, const std::vector<WriteOp>& operations, cons
 std::set<std::string> missing_nodes(const Connection& zk, const std::set<std::string>& paths,
                                     const Timeout& timeout);
 
+// Those of `paths` whose parents exist and let this client create them. The pipelined requests change
+// nothing. A path is omitted after an error.
+std::set<std::string> permitted_creates(const Connection& zk, const std::vector<std::string>& paths,
+                                        const Timeout& timeout);
+
 // Sends a read of at least `bytes`, because a server does not publish its jute.maxbuffer. One whose limit is
 // lower closes the connection. That is logged, and the result is Errc::bad_arguments.
 Expected<> try_request_size(const Connection& zk, size_t bytes, const Timeout& timeout);

@@ -10,6 +10,7 @@ import unittest
 from unittest import mock
 
 from concurrency import outcomes, start
+from kazoo.security import OPEN_ACL_UNSAFE, make_acl
 from python_case import LIMIT, LONG_SESSION, Case, main, paddock
 
 WriteOp = paddock.WriteOp
@@ -24,6 +25,15 @@ def random_write(choices, root, failures):
     risky = [("create", path, data), ("remove", path), ("set", path, data, version), ("remove", path, version),
              ("multi", [WriteOp.set(root, data), WriteOp.check(path), WriteOp.remove(path)])]
     return choices.choice(risky) if choices.random() < failures else ("set", path, data * choices.choice((1, 1, 1, 1000)))
+
+
+def random_create(choices, root):
+    """Mostly creates of nodes that exist, in directories with the ACLs of Bursts.prepare_directories() and in new ones."""
+    directory = root + "/" + choices.choice(("open", "open", "open", "no-create", "no-read", "new", f"many/{choices.randrange(12)}"))
+    path = f"{directory}/{choices.randrange(5)}"
+    others = [("set", path, b"%d" % choices.randrange(1000)), ("set", root, b""), ("remove", path), ("remove", directory),
+              ("create", directory), ("create", f"{directory}/"), ("multi", [WriteOp.create(path)])]
+    return choices.choice(others) if choices.random() < 0.25 else ("create", path, b"%d" % choices.randrange(1000))
 
 
 async def result_of(call, root):
@@ -100,6 +110,55 @@ class Bursts(Case, unittest.IsolatedAsyncioTestCase):
                         self.assertEqual(*results, f"call {index}")
                     kinds |= both
         self.assertLessEqual({paddock.LockLost, paddock.NoNode, paddock.NodeExists, paddock.BadVersion, paddock.NotEmpty}, kinds)
+
+    def prepare_directories(self, root):
+        """Each directory has three of the five nodes that random_create() uses."""
+        no_create = [make_acl("world", "anyone", read=True, write=True, delete=True, admin=True)]
+        no_read = [make_acl("world", "anyone", write=True, admin=True)]
+        directories = [f"{root}/{name}" for name in ("open", "no-create", "no-read", *(f"many/{number}" for number in range(8)))]
+        nodes = [f"{directory}/{number}" for directory in directories for number in range(3)]
+        self.other.multi([WriteOp.create(path) for path in (root, f"{root}/many", *directories, *nodes)])
+        for path in (f"{root}/no-create", f"{root}/many/1", f"{root}/many/2"):
+            self.kazoo.set_acls(path, no_create)
+        for number in range(3):
+            self.kazoo.set_acls(f"{root}/no-read/{number}", no_read)
+
+    async def run_creates(self, seed, root, is_together):
+        choices, results = random.Random(seed), []
+        self.prepare_directories(root)
+        held = await self.acquire(f"/locks{root}")
+        for _ in range(2):
+            calls = [(choices.choice((self.zk, held)), *random_create(choices, root)) for _ in range(60)]
+            pending = [result_of(getattr(scope, name)(*arguments), root) for scope, name, *arguments in calls]
+            results += await self.burst(*pending) if is_together else [await call for call in pending]
+        for name in self.other.children(f"{root}/no-read"):
+            self.kazoo.set_acls(f"{root}/no-read/{name}", OPEN_ACL_UNSAFE)
+        return results, self.tree(root)
+
+    async def test_random_bursts_of_refused_creates_have_the_results_of_the_same_calls_one_by_one(self):
+        kinds = set()
+        for seed in SEEDS:
+            with self.subTest(seed=seed):
+                alone = await self.run_creates(seed, f"/alone-{seed}", is_together=False)
+                self.assertEqual(await self.run_creates(seed, f"/together-{seed}", is_together=True), alone)
+                kinds |= {result and result[0] for result in alone[0]}
+        self.assertLessEqual({None, paddock.NodeExists, paddock.NoAuth, paddock.NoNode, paddock.BadArguments}, kinds)
+
+    async def test_refused_creates_share_the_transaction_of_the_writes_between_them(self):
+        self.other.multi([WriteOp.create(f"/{number}") for number in range(40)])
+        for pattern in ("/customers/{}", "/customers/{}/orders"):
+            for number in range(40):
+                self.other.create(pattern.format(number))
+            calls = [call for number in range(40) for call in (self.zk.create(pattern.format(number)), self.zk.set(f"/{number}", b"1"))]
+            self.assertEqual(await self.burst(*calls), [paddock.NodeExists, None] * 40)
+            self.assertLessEqual(self.transactions(40), 2)
+
+    async def test_a_series_of_refused_creates_takes_few_requests(self):
+        self.other.multi([WriteOp.create(f"/{number}") for number in range(100)])
+        before = (await self.zk.exists("/0")).created_zxid
+        self.assertEqual(await self.burst(*(self.zk.create(f"/{number}") for number in range(100))), [paddock.NodeExists] * 100)
+        await self.zk.create("/last")
+        self.assertLess((await self.zk.exists("/last")).created_zxid - before, 20)  # a refused transaction has a zxid too
 
     async def orders(self, count):
         """Returns a held lock for each of `count` existing nodes."""

@@ -111,7 +111,8 @@ CallQueue::Calls CallQueue::next_writes(bool may_share) {
 }
 
 // Only a response shows that the next transaction will be sent at once. During an outage each write waits
-// alone, so that it can end without having been sent. A series of refusals is also cheaper that way.
+// alone, so that it can end without having been sent. A series of refusals is also cheaper that way, except
+// for creates of existing nodes, which can share a transaction.
 void CallQueue::run_writes(const CallPtr& first) {
   bool follows_refusal = false;
   for (Calls group{first}; !group.empty();) {
@@ -120,7 +121,9 @@ void CallQueue::run_writes(const CallPtr& first) {
       run_alone(*group.front());
       const Errc code = group.front()->op->code();
       const bool has_lost_its_lock = code == Errc::lost && group.front()->must_go_alone;
-      may_share = code == Errc::ok || has_lost_its_lock || (is_refusal(code) && !follows_refusal);
+      const bool could_have_shared = code == Errc::node_exists && is_untested_create(*group.front());
+      may_share = code == Errc::ok || has_lost_its_lock || could_have_shared ||
+                  (is_refusal(code) && !follows_refusal);
       follows_refusal = is_refusal(code);
     } else {
       may_share = run_together(group);

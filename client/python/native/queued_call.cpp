@@ -8,6 +8,11 @@
 
 namespace paddock::python {
 
+bool is_untested_create(const QueuedCall& call) {
+  return call.creates_node && call.writes.front().kind == WriteOp::Kind::create &&
+         !call.is_permitted_create && !call.path.ends_with('/');
+}
+
 bool is_overdue(const QueuedCall& call) {
   return call.op->stop_token().stop_requested() || std::chrono::steady_clock::now() >= call.deadline;
 }

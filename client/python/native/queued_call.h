@@ -54,7 +54,9 @@ struct QueuedCall {
   size_t bytes = 0;           // SharedWrites::bytes_of()
 
   SendClaim claim;
-  bool must_go_alone = false;  // it has failed a shared transaction; belongs to the thread that writes
+  // These two belong to the thread that writes.
+  bool must_go_alone = false;        // it has failed a shared transaction
+  bool is_permitted_create = false;  // since it started, a server has shown that the parent's ACL allows it
 
   // The queue's mutex guards these.
   uint64_t number = 0;
@@ -64,6 +66,8 @@ struct QueuedCall {
 using QueuedCalls = std::vector<std::shared_ptr<QueuedCall>>;
 
 bool is_overdue(const QueuedCall& call);
+// True for a create() that may share a transaction, and whose parent's ACL has not been tested.
+bool is_untested_create(const QueuedCall& call);
 // The call's lock, or else its connection. Throws an Error.
 std::shared_ptr<const Connection> connection_for(const QueuedCall& call);
 // Gives `call` the error of a multi() whose first operation had the path "/".

@@ -34,6 +34,27 @@ std::set<std::string> nodes_to_create(const QueuedCalls& group) {
   return paths;
 }
 
+std::string directory_of(const std::string& path) {
+  return path.substr(0, path.rfind('/') + 1);
+}
+
+// Marks the creates whose parents allow them. `refused` has got NodeExists, so its parent needs no test.
+void test_creates(const Connection& zk, const QueuedCalls& group, const QueuedCall& refused,
+                  const std::stop_token& stop) {
+  std::set<std::string> permitted{directory_of(refused.path)};
+  std::set<std::string> seen = permitted;
+  std::vector<std::string> samples;
+  for (const auto& call : group) {
+    if (!call->op->is_done() && is_untested_create(*call) && seen.insert(directory_of(call->path)).second)
+      samples.push_back(call->path);
+  }
+  for (const std::string& path : write_batching::permitted_creates(zk, samples, {kLookupTimeout, stop}))
+    permitted.insert(directory_of(path));
+  for (const auto& call : group) {
+    if (is_untested_create(*call)) call->is_permitted_create = permitted.contains(directory_of(call->path));
+  }
+}
+
 // A call that is not sent may end with a certain result, instead of an unknown one.
 void end_calls_of_lost_locks(const QueuedCalls& group) {
   LostLocks lost;
@@ -63,6 +84,7 @@ SharedWrites::Transaction SharedWrites::transaction_of(const QueuedCalls& group,
                                                        std::set<std::string> missing) {
   Transaction transaction;
   std::set<std::string> checked;
+  std::set<std::string> created;  // by this transaction, which shows that their parents allow it
   for (const auto& call : group) {
     if (call->op->is_done() || !call->claim.begin_sending()) continue;
     std::vector<WriteOp>& operations = transaction.operations;
@@ -72,11 +94,19 @@ SharedWrites::Transaction SharedWrites::transaction_of(const QueuedCalls& group,
     for (WriteOp write : call->writes) {
       if (call->creates_node && missing.contains(write.path)) {
         for (const std::string& parent : parents_of(write.path)) {
-          if (missing.erase(parent) > 0) operations.push_back(WriteOp::create(parent, ""));
+          if (missing.erase(parent) == 0) continue;
+          operations.push_back(WriteOp::create(parent, ""));
+          created.insert(parent);
         }
         write.kind = WriteOp::Kind::create;
+      } else if (call->is_permitted_create || (is_untested_create(*call) && created.contains(write.path))) {
+        write = WriteOp::check(write.path);
+        transaction.refusals.insert(operations.size());
       }
-      if (write.kind == WriteOp::Kind::create) missing.erase(write.path);
+      if (write.kind == WriteOp::Kind::create) {
+        missing.erase(write.path);
+        created.insert(write.path);
+      }
       if (write.kind == WriteOp::Kind::remove) {
         missing.insert(write.path);
         checked.erase(write.path);  // a write may remove the node of a lock
@@ -105,7 +135,7 @@ bool SharedWrites::fits_a_request(const Connection& zk, const Transaction& trans
 
 bool SharedWrites::send(const Connection& zk, const QueuedCalls& group, const std::stop_token& stop) {
   std::set<std::string> missing = std::exchange(missing_, {});
-  for (bool has_looked = false;; has_looked = true) {
+  for (bool has_looked = false, has_tested = false;;) {
     end_calls_of_lost_locks(group);
     const Transaction transaction = transaction_of(group, missing);
     if (transaction.operations.empty()) return true;
@@ -117,6 +147,10 @@ bool SharedWrites::send(const Connection& zk, const QueuedCalls& group, const st
       done.result = Error(Errc::unknown_outcome, std::string("multi /: ") + error.what());
     }
     if (done.result) {
+      for (const size_t index : transaction.refusals) {
+        const QueuedCall& call = *transaction.calls[index];
+        call.op->finish(Error(Errc::node_exists, "create " + call.path + ": the node exists"));
+      }
       for (QueuedCall* call : transaction.calls) call->op->finish(Fields());
       return true;
     }
@@ -130,14 +164,25 @@ bool SharedWrites::send(const Connection& zk, const QueuedCalls& group, const st
       return false;
     }
     QueuedCall& failed = *transaction.calls.at(*done.failed);
-    const bool is_lock_check = transaction.operations[*done.failed].kind == WriteOp::Kind::check;
-    if (has_looked || done.result.code() != Errc::no_node || !failed.creates_node || is_lock_check) {
+    const WriteOp& operation = transaction.operations[*done.failed];
+    const bool is_lock_check =
+        operation.kind == WriteOp::Kind::check && !transaction.refusals.contains(*done.failed);
+    const bool needs_lookup = done.result.code() == Errc::no_node && failed.creates_node && !is_lock_check;
+    const bool needs_test = done.result.code() == Errc::node_exists && is_untested_create(failed) &&
+                            operation.path == failed.path;
+    if ((!needs_lookup || has_looked) && (!needs_test || has_tested)) {
       failed.must_go_alone = true;
       if (&failed != transaction.calls.front()) missing_ = std::move(missing);
       return true;
     }
     for (QueuedCall* call : transaction.calls) call->claim.reset();
-    missing = write_batching::missing_nodes(zk, nodes_to_create(group), {kLookupTimeout, stop});
+    if (needs_test) {
+      has_tested = true;
+      test_creates(zk, group, failed, stop);
+    } else {
+      has_looked = true;
+      missing = write_batching::missing_nodes(zk, nodes_to_create(group), {kLookupTimeout, stop});
+    }
   }
 }
 

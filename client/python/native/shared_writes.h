@@ -5,6 +5,11 @@
 // node, the nodes of all writes are looked up and added. Otherwise its write is marked to be sent alone,
 // after those before it. The failure cannot be reported at once, because it may depend on those.
 //
+// Programs often create a node only to be sure of it. So after one NodeExists, the creates of existing nodes
+// become checks, and get NodeExists when the transaction has succeeded. The server thus verifies each refusal
+// in its place. A server tests the parent's ACL before it looks for the node, so this is done only where that
+// ACL is known to allow the create. Otherwise NoAuth would become NodeExists.
+//
 // Owner: a CallQueue. Threads: one at a time.
 #pragma once
 
@@ -45,6 +50,7 @@ class SharedWrites {
   struct Transaction {
     std::vector<WriteOp> operations;
     std::vector<QueuedCall*> calls;  // for each operation
+    std::set<size_t> refusals;       // the indexes of the checks that stand for a create
   };
 
   static Transaction transaction_of(const QueuedCalls& group, std::set<std::string> missing);
