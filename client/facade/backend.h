@@ -53,9 +53,11 @@ class Backend {
   // Why the client has no connection, with a hint if the cause may be a missing option.
   std::string connection_problem() const;
 
-  // These three belong on the client's thread.
+  // These four belong on the client's thread.
   PublishedPaths& published_paths() { return published_paths_; }
   Leftovers& leftovers() { return *leftovers_; }
+  // The paths of keep_node(). Two recipes for one node would overwrite each other's data without end.
+  std::set<std::string>& kept_nodes() { return kept_nodes_; }
   // With private_nodes, logs a warning if others may delete `node`. Does not wait for the result.
   void check_directory_of(const std::string& node);
 
@@ -77,6 +79,7 @@ class Backend {
   const bool has_private_nodes_;
   const TlsHint tls_hint_;
   PublishedPaths published_paths_;
+  std::set<std::string> kept_nodes_;
   std::stop_source closing_;
   std::condition_variable changed_;
   std::mutex lock_;  // guards the next four fields

@@ -39,6 +39,20 @@ Result<std::string> reachable_host(const std::string& address) {
   return host;
 }
 
+// Java also allows letters outside ASCII.
+bool is_class_name(std::string_view text) {
+  const auto is_letter = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '$' ||
+           static_cast<unsigned char>(c) >= 0x80;
+  };
+  char previous = '.';
+  for (const char c : text) {
+    if (!is_letter(c) && (previous == '.' || (c != '.' && (c < '0' || c > '9')))) return false;
+    previous = c;
+  }
+  return previous != '.';
+}
+
 // JSON replaces invalid UTF-8, and the format gives a meaning to some keys.
 Status require_same_details(const InstanceInfo& given, const services::ServiceRecord& read) {
   if (std::set(given.tags.begin(), given.tags.end()) != std::set(read.tags.begin(), read.tags.end()))
@@ -89,14 +103,26 @@ void sort_instances(std::vector<InstanceInfo>& instances) {
   });
 }
 
-Result<recipes::ServiceInstance> instance_to_register(const std::string& path, const InstanceInfo& instance) {
+Result<recipes::ServiceInstance> instance_to_register(const std::string& path, const InstanceInfo& instance,
+                                                      const InstanceOptions& options) {
   const auto host = reachable_host(instance.address);
   if (!host) return host.fault();
   if (instance.port < 1 || instance.port > UINT16_MAX) return make_fault("the port must be from 1 to 65535");
   auto made = recipes::make_service_instance(std::string(last_component(path)), *host, instance.port);
   // A restarted program then replaces the instance of its crashed predecessor.
   made.id = join_host_port(*host, instance.port);
-  made.payload = recipes::tagged_payload(instance.tags, instance.metadata).value_or("");
+  if (!options.payload_class.empty()) {
+    if (!is_class_name(options.payload_class))
+      return make_fault("payload_class must be the name of a Java class, such as java.lang.Void");
+    made.payload = R"({"@class":)" + recipes::json_text(options.payload_class) + "}";
+  }
+  made.payload = recipes::tagged_payload(instance.tags, instance.metadata, made.payload).value_or("");
+  // Spring cannot call an instance without a URI. For other consumers, the scheme http would be a guess.
+  if (options.payload_class == recipes::kSpringPayloadClass) {
+    const bool is_ipv6 = host->find(':') != std::string::npos;
+    made.uri_spec =
+        recipes::UriSpec::parse(is_ipv6 ? "{scheme}://[{address}]:{port}" : "{scheme}://{address}:{port}");
+  }
   recipes::ServiceInstance unhealthy = made;
   unhealthy.enabled = false;
   const auto longest = recipes::format_instance(unhealthy);
@@ -106,6 +132,7 @@ Result<recipes::ServiceInstance> instance_to_register(const std::string& path, c
   const auto record = services::parse_service_record(recipes::format_instance(made).value_or(""));
   if (!record) return record.fault();
   if (const Status same = require_same_details(instance, *record); !same) return same.fault();
+  made.enabled = options.healthy;
   return made;
 }
 

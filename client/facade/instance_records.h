@@ -29,6 +29,7 @@ std::optional<InstanceInfo> passing_instance(std::string_view data);
 void sort_instances(std::vector<InstanceInfo>& instances);
 
 // Builds the record below `path`. Fails unless consumers would read exactly these values, and can connect.
-Result<recipes::ServiceInstance> instance_to_register(const std::string& path, const InstanceInfo& instance);
+Result<recipes::ServiceInstance> instance_to_register(const std::string& path, const InstanceInfo& instance,
+                                                      const InstanceOptions& options);
 
 }  // namespace paddock::facade

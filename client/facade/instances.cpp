@@ -19,8 +19,6 @@ namespace {
 
 // Returns the remedy for a registration at `node` that has failed with `err`, or an empty string.
 std::string registration_remedy(const std::string& node, ErrorCode err) {
-  if (err == ErrorCode::node_exists)
-    return "another session has registered " + node + "; this one returns when that one leaves";
   if (err != ErrorCode::no_auth) return {};
   return "a service belongs to the user who first registered it; choose another name, or add this user "
          "to the ACL of " +
@@ -34,7 +32,8 @@ class InstanceKeeper : public std::enable_shared_from_this<InstanceKeeper> {
       : backend_(backend),
         node_(recipes::child_path(service, instance.id)),
         instance_(std::move(instance)),
-        recipe_(backend.zk().client(), std::string(parent_path(service)), instance_) {
+        recipe_(backend.zk().client(), std::string(parent_path(service)), instance_, {}, nullptr,
+                recipes::NodeOwner::last_registration) {
     backend.published_paths().add(node_, recipe_.cleaned_up());
   }
 
@@ -42,9 +41,21 @@ class InstanceKeeper : public std::enable_shared_from_this<InstanceKeeper> {
 
   // An unchanged health is not written, so a program may report it after each of its own checks.
   client::Async<client::Outcome<client::Nothing>> publish(bool is_healthy, client::Limits limits) {
-    if (std::exchange(instance_.enabled, is_healthy) != is_healthy)
-      co_return co_await recipe_.update(instance_, limits);
-    co_return co_await recipe_.registered(limits);
+    const bool has_changed = std::exchange(instance_.enabled, is_healthy) != is_healthy;
+    client::Outcome<client::Nothing> published;
+    if (has_changed) {
+      published = co_await recipe_.update(instance_, limits);
+    } else {
+      published = co_await recipe_.registered(limits);
+    }
+    if (published.err != ErrorCode::node_exists) co_return published;
+    if (has_changed && !is_healthy) {
+      backend_.log(LogLevel::warning, "set_healthy " + node_ +
+                                          ": a later registration of this address and port has the node, and "
+                                          "consumers see only its health; to disable a shared port, call "
+                                          "set_healthy() in every process");
+    }
+    co_return client::Outcome<client::Nothing>{ErrorCode::ok, {}};
   }
 
   // No call waits for the registration in a later session, so its failure is logged.
@@ -63,7 +74,8 @@ class InstanceKeeper : public std::enable_shared_from_this<InstanceKeeper> {
     if (keeper == nullptr) co_return;
     const client::Limits unlimited;
     const client::Outcome<client::Nothing> registered = co_await keeper->recipe_.registered(unlimited);
-    if (registered || weak.expired() || keeper->backend_.zk().client()->ended()) co_return;
+    if (registered || registered.err == ErrorCode::node_exists) co_return;
+    if (weak.expired() || keeper->backend_.zk().client()->ended()) co_return;
     const Error error = call_error(keeper->backend_, {"register_instance", keeper->node_, {}}, registered.err,
                                    registration_remedy(keeper->node_, registered.err));
     keeper->backend_.log(LogLevel::warning, std::string(error.what()) + "; the client keeps trying");
@@ -128,14 +140,15 @@ Expected<std::vector<InstanceInfo>> read_instances(const Call& call) {
 class RegisteredInstance {
  public:
   RegisteredInstance(const Call& call, const recipes::ServiceInstance& instance)
-      : node_(recipes::child_path(call.path(), instance.id)), presence_(call, "register_instance", [&] {
+      : node_(recipes::child_path(call.path(), instance.id)),
+        presence_(call, "register_instance", call.path(), [&] {
           const auto keeper = std::make_shared<InstanceKeeper>(*call.backend(), call.path(), instance);
           keeper_ = keeper.get();
           return Presence::Keeper{keeper, keeper->cleaned_up()};
         }) {}
 
-  Expected<> await_node(const Call& call) {
-    if (Expected<> published = publish(call, true); !published) return published;
+  Expected<> await_node(const Call& call, bool is_healthy) {
+    if (Expected<> published = publish(call, is_healthy); !published) return published;
     presence_.confirm();
     call.zk().call([&] {
       keeper_->report_later_refusals();
@@ -179,15 +192,22 @@ Expected<> InstanceRegistration::set_healthy(bool is_healthy, const Timeout& tim
 Expected<InstanceRegistration> Connection::register_instance(std::string_view service,
                                                              const InstanceInfo& instance,
                                                              const Timeout& timeout) const {
+  return register_instance(service, instance, timeout, InstanceOptions());
+}
+
+Expected<InstanceRegistration> Connection::register_instance(std::string_view service,
+                                                             const InstanceInfo& instance,
+                                                             const Timeout& timeout,
+                                                             const InstanceOptions& options) const {
   const auto path = facade::service_path("register_instance", service);
   if (!path) return Error(path.code(), path.message());
   const auto body = [&](const facade::Call& call) -> Expected<InstanceRegistration> {
-    const auto record = facade::instance_to_register(call.path(), instance);
+    const auto record = facade::instance_to_register(call.path(), instance, options);
     if (!record) return call.error(Errc::bad_arguments, record.fault().message);
     // A recipe that starts during an outage would still create its node, briefly, after the call has failed.
     if (const ErrorCode err = call.await_connection(); err != ErrorCode::ok) return call.error(err);
     auto state = facade::make_process_local<facade::RegisteredInstance>(call, *record);
-    if (const Expected<> present = state->await_node(call); !present)
+    if (const Expected<> present = state->await_node(call, options.healthy); !present)
       return Error(present.code(), present.message());
     return InstanceRegistration(std::move(state));
   };

@@ -1,13 +1,15 @@
 #include "client/facade/presence.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace paddock::facade {
 
-Presence::Presence(const Call& call, std::string_view function, const std::function<Keeper()>& start)
+Presence::Presence(const Call& call, std::string_view function, std::string directory,
+                   const std::function<Keeper()>& start)
     : backend_(call.backend()),
       function_(function),
-      directory_(call.path()),
+      directory_(std::move(directory)),
       started_under_(call.held_locks()) {
   recipe_ = call.zk().loop()->subscribe([&](const client::CallbackScope&) {
     const Keeper keeper = start();

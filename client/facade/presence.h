@@ -1,5 +1,5 @@
-// Presence is an ephemeral node that a recipe keeps for the program: that of a member, or of a service's
-// instance. Its destructor ends the recipe as the comment of paddock::Registration describes.
+// Presence is an ephemeral node that a recipe keeps for the program: that of a member, of a service's
+// instance, or of keep_node(). Its destructor ends the recipe as paddock::Registration describes.
 //
 // Owner: the program's handle. Thread rule: any thread except the client's.
 #pragma once
@@ -19,10 +19,18 @@ class Presence {
   struct Keeper {
     std::shared_ptr<void> recipe;  // is destroyed on the client's thread
     std::stop_token cleaned_up;    // fires after that, when the node needs no deletion any more
+
+    // For a start that is refused.
+    static Keeper none() {
+      std::stop_source cleaned_up;
+      cleaned_up.request_stop();
+      return {nullptr, cleaned_up.get_token()};
+    }
   };
 
-  // The path of `call` is the node's parent. `start` runs on the client's thread. `function`: a literal.
-  Presence(const Call& call, std::string_view function, const std::function<Keeper()>& start);
+  // `directory` is the node's parent. `start` runs on the client's thread. `function`: a literal.
+  Presence(const Call& call, std::string_view function, std::string directory,
+           const std::function<Keeper()>& start);
   ~Presence();
   Presence(const Presence&) = delete;
   Presence& operator=(const Presence&) = delete;

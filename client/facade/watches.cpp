@@ -7,9 +7,11 @@
 #include <type_traits>
 
 #include "client/facade/call.h"
+#include "client/facade/child_nodes_watch.h"
 #include "client/facade/instance_records.h"
 #include "client/facade/instances_watch.h"
 #include "client/facade/presence.h"
+#include "client/recipes/election.h"
 #include "client/recipes/watch.h"
 
 namespace paddock::facade {
@@ -268,6 +270,28 @@ std::shared_ptr<void> follow_children(Backend& backend, const std::string& path,
   return std::make_shared<recipes::ChildrenWatch>(backend.zk().client(), path, convert, on_error);
 }
 
+std::shared_ptr<void> follow_child_nodes(Backend& backend, const std::string& path,
+                                         const WatchSource<ChildNodes>::Tell& tell,
+                                         const recipes::OnWatchError& /*on_error*/) {
+  const auto fail = [&backend, tell, path](ErrorCode err, const std::string& node) {
+    const bool is_denied_child = err == ErrorCode::no_auth && node != path;
+    const std::string detail =
+        is_denied_child ? "the child " + node + " is unreadable; change its ACL, or remove it" : "";
+    tell(call_error(backend, {"watch", path, {}}, err, detail));
+  };
+  return std::make_shared<ChildNodesWatch>(backend.zk().client(), path, tell, fail);
+}
+
+std::shared_ptr<void> follow_leader(Backend& backend, const std::string& path,
+                                    const WatchSource<std::string>::Tell& tell,
+                                    const recipes::OnWatchError& on_error) {
+  const auto convert = [&backend, tell, path](const std::optional<recipes::Leader>& leader) {
+    if (!leader) return tell(call_error(backend, {"watch", path, {}}, ErrorCode::no_node, "nobody leads"));
+    tell(leader->identifier);
+  };
+  return recipes::Election(backend.zk().client(), path).observe(convert, on_error);
+}
+
 std::shared_ptr<void> follow_members(Backend& backend, const std::string& path,
                                      const WatchSource<MemberNames>::Tell& tell,
                                      const recipes::OnWatchError& on_error) {
@@ -296,14 +320,20 @@ Expected<std::shared_ptr<void>> join_group(const Call& call, const std::string& 
   if (layout == recipes::GroupLayout::curator && (name.empty() || name.find('/') != std::string::npos)) {
     return call.error(Errc::bad_arguments, "in Curator's layout, a member is the name of a node");
   }
+  const std::string node = recipes::child_path(call.path(), name);
   recipes::Member* member = nullptr;  // owned by `membership`
-  const auto membership = make_process_local<Presence>(call, "join", [&] {
+  const auto membership = make_process_local<Presence>(call, "join", call.path(), [&] {
+    if (call.backend()->kept_nodes().contains(node) && layout == recipes::GroupLayout::curator)
+      return Presence::Keeper::none();
     const auto recipe =
         std::make_shared<recipes::Member>(call.zk().client(), call.path(), name, layout,
                                           recipes::Parents::by_layout, recipes::IfTaken::replace);
     member = recipe.get();
     return Presence::Keeper{recipe, recipe->cleaned_up()};
   });
+  if (member == nullptr)
+    return call.error(Errc::node_exists,
+                      "keep_node() keeps " + node + "; end that first, or use another name");
   const ErrorCode err = call.zk().run([&] { return member->until_present(call.limits()); }).err;
   if (err != ErrorCode::ok) return call.creation_error(err);
   membership->confirm();
@@ -334,6 +364,22 @@ Registration Connection::watch_children(
     const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const {
   return Registration(
       facade::start_watch<facade::MemberNames>(core_, path, facade::follow_children, callback));
+}
+
+Registration Connection::watch_child_nodes(
+    std::string_view path,
+    const std::function<void(const Expected<std::map<std::string, Node>>&)>& callback) const {
+  const auto convert = [callback](const Expected<facade::ChildNodes>& nodes) {
+    if (!nodes) return callback(Error(nodes.code(), nodes.message()));
+    callback(nodes->by_name());
+  };
+  return Registration(
+      facade::start_watch<facade::ChildNodes>(core_, path, facade::follow_child_nodes, convert));
+}
+
+Registration Connection::watch_leader(
+    std::string_view path, const std::function<void(const Expected<std::string>&)>& callback) const {
+  return Registration(facade::start_watch<std::string>(core_, path, facade::follow_leader, callback));
 }
 
 Registration Connection::watch_instances(

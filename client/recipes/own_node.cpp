@@ -13,7 +13,10 @@ Async<ErrorCode> make(ClientPtr zk, OwnNode wanted) {
     const client::CreateOptions options(wanted.mode);
     return zk->async_create(wanted.path, wanted.data, options, use_awaitable);
   };
-  const Outcome<client::Created> created = co_await client::retried(create);
+  // A server closes the connection at every request above its jute.maxbuffer, so the retries need an end.
+  Outcome<client::Created> created = co_await create();
+  while (created.err == ErrorCode::connection_loss && !wanted.stop.stop_requested())
+    created = co_await create();
   if (created || created.err == ErrorCode::node_exists) co_return ErrorCode::ok;
   if (created.err != ErrorCode::no_node) co_return created.err;
   const std::string directory(parent_path(wanted.path));
@@ -22,7 +25,14 @@ Async<ErrorCode> make(ClientPtr zk, OwnNode wanted) {
   co_return above.err;
 }
 
-Async<ErrorCode> write(ClientPtr zk, OwnNode wanted) {
+Async<ErrorCode> write(ClientPtr zk, OwnNode wanted, int32_t version) {
+  if (wanted.changes_version) {
+    // Not retried, because the node may be another session's after a reconnection.
+    const Outcome<client::Stat> once = co_await zk->async_set(wanted.path, wanted.data, version, use_awaitable);
+    const bool looks_again = once.err == ErrorCode::no_node || once.err == ErrorCode::bad_version ||
+                             once.err == ErrorCode::connection_loss;
+    co_return looks_again ? ErrorCode::ok : once.err;
+  }
   const auto set = [zk, wanted] { return zk->async_set(wanted.path, wanted.data, -1, use_awaitable); };
   const Outcome<client::Stat> changed = co_await client::retried(set);
   co_return changed.err == ErrorCode::no_node ? ErrorCode::ok : changed.err;
@@ -74,7 +84,7 @@ Async<ErrorCode> have_node(ClientPtr zk, OwnNode wanted) {
     ErrorCode err = node.err;
     if (node && owner == (ephemeral ? zk->session_id().value : 0)) {
       if (!wanted.speak || node.value.data == wanted.data) co_return ErrorCode::ok;
-      err = co_await write(zk, wanted);
+      err = co_await write(zk, wanted, node.value.stat.version);
     } else if (node) {
       if (!wanted.may_replace(owner)) co_return ErrorCode::node_exists;
       err = co_await replace(zk, wanted, node.value.stat.czxid);

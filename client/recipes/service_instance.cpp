@@ -39,8 +39,7 @@ std::string dump(const Json& value) {
 // Spring Cloud ZooKeeper ignores "enabled". Payloads of other classes may have no place for a status.
 void take_out_of_service(Json& payload) {
   if (!payload.is_object()) return;
-  constexpr const char* kSpringClass = "org.springframework.cloud.zookeeper.discovery.ZookeeperInstance";
-  const bool is_spring = payload.contains("@class") && payload["@class"] == kSpringClass;
+  const bool is_spring = payload.contains("@class") && payload["@class"] == std::string(kSpringPayloadClass);
   const bool has_status = payload.contains("metadata") && payload["metadata"].contains(services::kStatusKey);
   if (!is_spring && !has_status) return;
   Json& metadata = payload["metadata"];

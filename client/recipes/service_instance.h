@@ -25,6 +25,10 @@
 
 namespace paddock::recipes {
 
+// The class of the payload from which Spring Cloud ZooKeeper reads an instance's metadata and health.
+inline constexpr std::string_view kSpringPayloadClass =
+    "org.springframework.cloud.zookeeper.discovery.ZookeeperInstance";
+
 enum class ServiceType {
   dynamic,     // DYNAMIC: there as long as its session
   fixed,       // STATIC: there until somebody takes it away, for want of news of it for example

@@ -16,6 +16,40 @@ bool is_node_name(const std::string& name) {
   return !name.empty() && name != "." && name != ".." && name.find('/') == std::string::npos;
 }
 
+// Decides whose node a registration with NodeOwner::last_registration may replace.
+//
+// Say A has registered and drains, and B has replaced it. If B's session expires, A returns, and B must
+// replace it again. If A's session expires, A must leave B alone. The times in the records tell these apart.
+// They are not compared when B replaces A directly, because B is then the later one whatever its clock says.
+class Succession {
+ public:
+  explicit Succession(int64_t registered_at_ms) : registered_at_ms_(registered_at_ms) {}
+
+  bool may_replace(int64_t owner) const { return !has_held_ || owner == predecessor_; }
+  void hold(int64_t session) {
+    has_held_ = true;
+    held_in_ = session;
+    predecessor_ = successor_ = std::nullopt;
+  }
+  // `node` is not ours. Returns whether another attempt can replace it.
+  bool outranks(const client::NodeData& node, int64_t session) {
+    const int64_t owner = node.stat.ephemeral_owner;
+    const bool has_replaced_us = std::exchange(held_in_, std::nullopt) == session;
+    const auto theirs = parse_instance(node.data);
+    const bool is_later =
+        has_replaced_us || owner == successor_ || (theirs && theirs->registered_at_ms >= registered_at_ms_);
+    (is_later ? successor_ : predecessor_) = owner;
+    return !is_later;
+  }
+
+ private:
+  const int64_t registered_at_ms_;
+  bool has_held_ = false;
+  std::optional<int64_t> held_in_;  // the session, if no other owner has been seen since
+  std::optional<int64_t> predecessor_;
+  std::optional<int64_t> successor_;
+};
+
 }  // namespace
 
 ServiceRegistration::State::State(const boost::asio::any_io_executor& executor, ServiceInstance what,
@@ -55,10 +89,12 @@ ServiceRegistration::ServiceRegistration(ClientPtr zk, const std::string& base, 
 
 ServiceRegistration::ServiceRegistration(ClientPtr zk, const std::string& base, ServiceInstance instance,
                                          const std::vector<HealthCheck>& checks,
-                                         HealthMonitor::OnChange on_health)
+                                         HealthMonitor::OnChange on_health, NodeOwner owner)
     : state_(std::make_shared<State>(zk->executor(), std::move(instance), checks)),
       background_(zk, [zk, path = child_path(child_path(base, state_->instance.name), state_->instance.id),
-                       state = state_](std::stop_token stop) { return keep(zk, path, state, stop); }) {
+                       owner, state = state_](std::stop_token stop) {
+        return keep(zk, path, owner, state, stop);
+      }) {
   if (checks.empty() || state_->gone) return;
   monitor_.emplace(zk, checks, [state = state_, on_health = std::move(on_health)](const ServiceHealth& health) {
     state->health = health;
@@ -67,7 +103,8 @@ ServiceRegistration::ServiceRegistration(ClientPtr zk, const std::string& base, 
   });
 }
 
-Async<void> ServiceRegistration::keep(ClientPtr zk, std::string path, StatePtr state, std::stop_token stop) {
+Async<void> ServiceRegistration::keep(ClientPtr zk, std::string path, NodeOwner owner, StatePtr state,
+                                      std::stop_token stop) {
   if (state->gone) co_return;  // what cannot be registered is not ours to take away either
   const auto events = own_watches(zk, path, state->wake);
   const bool ephemeral = state->instance.type == ServiceType::dynamic;
@@ -77,6 +114,9 @@ Async<void> ServiceRegistration::keep(ClientPtr zk, std::string path, StatePtr s
     state->wake.notify();
   });
   int64_t session = 0;  // in which we have spoken last
+  const bool yields = owner == NodeOwner::last_registration;
+  Succession succession(state->instance.registered_at_ms);
+  const auto get = [zk, path] { return zk->async_get(path, false, use_awaitable); };
   while (!stop.stop_requested() && !state->leaving && !zk->ended()) {
     const uint64_t wanted = state->wanted;
     const bool speak = wanted != state->said || session != zk->session_id().value;
@@ -85,10 +125,19 @@ Async<void> ServiceRegistration::keep(ClientPtr zk, std::string path, StatePtr s
     node.data = state->data;
     node.mode = ephemeral ? client::CreateMode::ephemeral : client::CreateMode::persistent;
     node.speak = speak;
-    node.may_replace = [speak](int64_t) { return speak; };
+    node.may_replace = [&, speak](int64_t other) {
+      return yields ? sessions.contains(other) || succession.may_replace(other) : speak;
+    };
     node.replaces_atomically = true;
+    node.changes_version = yields;
     const ErrorCode err = co_await have_node(zk, node);
-    if (err == ErrorCode::ok) session = zk->session_id().value;
+    if (err == ErrorCode::ok) {
+      session = zk->session_id().value;
+      succession.hold(session);
+    } else if (err == ErrorCode::node_exists && yields) {
+      const Outcome<client::NodeData> theirs = co_await client::retried(get);
+      if (theirs && succession.outranks(theirs.value, zk->session_id().value)) continue;
+    }
     state->tell(err, wanted);
     if (err == ErrorCode::session_expired || state->wanted != wanted) continue;
     const Limits limits(next_attempt(err), stop);

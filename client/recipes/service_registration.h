@@ -15,6 +15,8 @@
 //    unregister() takes it away.
 // 5. With health checks, the instance is enabled only while all of them pass. It is registered as disabled
 //    until then. A change of health is written as by update(). The checks end with unregister().
+// 6. A replaced instance returns when the node is free, with its latest data. NodeOwner selects whether
+//    update() and a new session also take the node back.
 //
 // Thread rule: the client's executor.
 #pragma once
@@ -32,13 +34,22 @@
 
 namespace paddock::recipes {
 
+// Which of several live registrations with the same id has the node.
+enum class NodeOwner {
+  last_writer,  // each update(), change of health and new session takes it
+  // Only the start takes it from a later registration, so a process that drains cannot hide its successor.
+  // While that one has the node, registered() and update() return node_exists.
+  last_registration,
+};
+
 class ServiceRegistration {
  public:
   ServiceRegistration(ClientPtr zk, const std::string& base, ServiceInstance instance);
   // `on_health` is called after each change of health(), and may not destroy this object. If a check is not
   // valid, registered() returns bad_arguments.
   ServiceRegistration(ClientPtr zk, const std::string& base, ServiceInstance instance,
-                      const std::vector<HealthCheck>& checks, HealthMonitor::OnChange on_health = nullptr);
+                      const std::vector<HealthCheck>& checks, HealthMonitor::OnChange on_health = nullptr,
+                      NodeOwner owner = NodeOwner::last_writer);
   ~ServiceRegistration() = default;
 
   // Triggered after the destructor or unregister(), when the deletion has succeeded, was refused or is not
@@ -89,7 +100,8 @@ class ServiceRegistration {
   };
   using StatePtr = std::shared_ptr<State>;
 
-  static Async<void> keep(ClientPtr zk, std::string path, StatePtr state, std::stop_token stop);
+  static Async<void> keep(ClientPtr zk, std::string path, NodeOwner owner, StatePtr state,
+                          std::stop_token stop);
   Async<Outcome<Nothing>> until_said(Limits limits);
 
   const StatePtr state_;

@@ -12,13 +12,32 @@ class Relay(DelayedLink):
 
     def __init__(self, server, round_trip_ms=0):
         self.sinks = []
+        self.hooks = {}
         super().__init__(server.address, SimpleNamespace(delay_s=round_trip_ms / 2000))
         self.address = f"127.0.0.1:{self.port}"
+
+    def before_request(self, opcode, hook):
+        """Calls `hook` before each such request passes. It applies to later connections, which must not use TLS."""
+        self.hooks[opcode] = hook
+
+    def _hooked(self, pieces):
+        buffered, is_handshake = b"", True
+        for due, data in pieces:
+            buffered += data
+            while len(buffered) >= (size := 4 + int.from_bytes(buffered[:4], "big")):
+                frame, buffered = buffered[:size], buffered[size:]
+                if not is_handshake and (hook := self.hooks.get(int.from_bytes(frame[8:12], "big"))):
+                    hook()
+                is_handshake = False
+                yield due, frame
 
     def _deliver(self, in_transit, sink):
         self.sinks.append(sink)
         with sink, contextlib.suppress(OSError):
-            for due, data in iter(in_transit.get, None):
+            pieces = iter(in_transit.get, None)
+            if self.hooks and sink.getpeername() == self.target:
+                pieces = self._hooked(pieces)
+            for due, data in pieces:
                 time.sleep(max(0, due - time.monotonic()))
                 self.flows.wait()
                 sink.sendall(data)

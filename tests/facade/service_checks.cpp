@@ -228,6 +228,71 @@ void children_are_watched(Server& server) {
   seen.skip_until({"missing"});
 }
 
+void kept_nodes_are_watched(Server& server) {
+  using Nodes = std::map<std::string, Node>;
+  const auto zk = connect(server.address(), {.log = [](LogLevel, std::string_view) {}});
+  const auto other = connect(server.address());
+  Mailbox<Nodes> seen;
+  const Registration watch = zk.watch_child_nodes("/hosts", [&](const Expected<Nodes>& nodes) {
+    if (nodes) seen.put(nodes.value());
+  });
+  Registration kept = zk.keep_node("/hosts/a", "1").value();
+  FAILS(node_exists, zk.keep_node("/hosts/a", "2"));
+  FAILS(node_exists, other.keep_node("/hosts/a", "2"));
+  OK(other.set("/hosts/b", "old"));
+  seen.skip_until({{"a", {"1", 0}}, {"b", {"old", 0}}});
+  server.expire_session(zk);
+  OK(other.set("/hosts/b", "new"));
+  await_children(other, "/hosts", 2);
+  seen.skip_until({{"a", {"1", 0}}, {"b", {"new", 1}}});
+  kept = {};
+  FAILS(no_node, zk.get("/hosts/a"));
+  seen.skip_until({{"b", {"new", 1}}});
+  kept = zk.keep_node("/hosts/a", "2").value();
+  zk.close();
+  await_children(other, "/hosts", 1);
+}
+
+void one_of_concurrent_keepers_gets_the_node(Server& server) {
+  const auto zk = connect(server.address());
+  Mailbox<Expected<Registration>> results;
+  std::vector<std::jthread> threads;
+  for (const char* data : {"1", "2", "3", "4"})
+    threads.emplace_back([&, data] { results.put(zk.keep_node("/a", data)); });
+  threads.clear();
+  int kept = 0;
+  for (int count = 0; count < 4; ++count) kept += results.take().code() == Errc::ok ? 1 : 0;
+  EXPECT(kept == 1);
+}
+
+void the_leader_is_watched(Server& server) {
+  const auto zk = connect(server.address(), {.log = [](LogLevel, std::string_view) {}});
+  Mailbox<std::string> seen;
+  const Registration watch = zk.watch_leader("/election", [&](const Expected<std::string>& leader) {
+    if (leader.code() != Errc::unavailable) seen.put(leader ? leader.value() : "nobody");
+  });
+  for (const char* id : {"ann", "bob"}) {
+    seen.skip_until("nobody");
+    server.expire_session(zk);
+    OK(connect(server.address(), {.id = id}).lead("/election", std::stop_token(), [&](const LockScope&) {
+      seen.skip_until(id);
+    }));
+  }
+}
+
+void instances_take_options(Server& server) {
+  const auto zk = connect(server.address());
+  const InstanceInfo here{"10.0.0.7", 80, {"v2"}};
+  OK(zk.register_instance("web", here, {}));  // as programs for 0.7.0 may write it
+  FAILS(bad_arguments, zk.register_instance("web", here, {}, {.payload_class = "no class"}));
+  const InstanceRegistration instance =
+      zk.register_instance("web", here, {}, {.healthy = false, .payload_class = "java.lang.Void"}).value();
+  EXPECT(zk.instances("web")->empty());
+  OK(instance.set_healthy(true));
+  EXPECT(zk.instances("web").value() == std::vector{here});
+  EXPECT(contains(zk.get("/services/web/10.0.0.7:80")->data, R"({"@class":"java.lang.Void","tags":["v2"]})"));
+}
+
 void exists_returns_metadata(Server& server) {
   const auto zk = connect(server.address());
   FAILS(no_node, zk.exists("/a"));
@@ -462,6 +527,10 @@ Checks service_checks() {
       {"a blocked status watch misses no change", status_shows_every_change},
       {"the status reports a rejected login", status_reports_a_rejected_login},
       {"a watch of children shows nodes of any kind, through a new session", children_are_watched},
+      {"a kept node and a watch of child nodes continue in a new session", kept_nodes_are_watched},
+      {"one of several threads that keep a node gets it", one_of_concurrent_keepers_gets_the_node},
+      {"a watch of the leader continues in a new session", the_leader_is_watched},
+      {"an instance can start unhealthy, and name the class of its payload", instances_take_options},
       {"exists returns the metadata", exists_returns_metadata},
       {"a minimum hold outlasts a work that returns or throws", minimum_hold_outlasts_the_work},
       {"a stop, close and a loss end a minimum hold with success", minimum_hold_ends_early},

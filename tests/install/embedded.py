@@ -12,6 +12,7 @@ import plugin
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.servers import Server, free_port
+from manual.pages import blocks
 
 TOP = Path(__file__).resolve().parents[2]
 PARTS = ("CMakeLists.txt", "client", "protocol", "scripts", "LICENSE")
@@ -26,7 +27,8 @@ FetchContent_Declare(paddock GIT_REPOSITORY "{url}" GIT_TAG main)
 FetchContent_MakeAvailable(paddock)
 add_executable(visits "{example}/main.cpp")
 target_link_libraries(visits PRIVATE paddock::recipes)
-{host_target}get_directory_property(options COMPILE_OPTIONS)
+{host_target}{install}
+get_directory_property(options COMPILE_OPTIONS)
 message(STATUS "settings: '${{CMAKE_BUILD_TYPE}}' '${{CMAKE_CXX_STANDARD}}' '${{options}}' '${{CMAKE_RUNTIME_OUTPUT_DIRECTORY}}'")
 """
 
@@ -53,8 +55,10 @@ class Embedded(cases.ServerCase):
     def test_a_project_gets_the_client_and_the_recipes_and_keeps_its_settings(self):
         source, build = self.directory / "mine", self.directory / "build"
         source.mkdir()
+        [install] = blocks(TOP / "docs/library.md", "Installing a program that uses FetchContent")
         (source / "CMakeLists.txt").write_text(PROJECT.format(url=self.make_repository(), example=TOP / "docs/example-client",
-                                                              host_includes=host_project.INCLUDES, host_target=host_project.TARGET))
+                                                              host_includes=host_project.INCLUDES, host_target=host_project.TARGET,
+                                                              install=re.sub(r"\bmine\b", "host", install)))
         host_project.write(source)
         ccache = shutil.which("ccache")
         told = self.run_one(cases.options.cmake, "-G", "Ninja", "-S", source, "-B", build, f"-DCMAKE_CXX_COMPILER={cases.options.compiler}",
@@ -70,6 +74,10 @@ class Embedded(cases.ServerCase):
         server.start()
         self.assertRegex(self.run_one(build / "visits", f"127.0.0.1:{server.port}"), r"^visit 1 under fence \d+\n$")
         self.assertEqual(self.run_one(build / "host", cases.options.server), host_project.OUTPUT)
+
+        self.run_one(cases.options.cmake, "--install", build, "--prefix", self.directory / "prefix")
+        shutil.rmtree(build)
+        self.assertEqual(self.run_one(self.directory / "prefix/bin/host", cases.options.server), host_project.OUTPUT)
 
     def test_kerberos_headers_are_needed_only_if_kerberos_is_wanted(self):
         source, build, missing = self.directory / "mine", self.directory / "build", self.directory / "missing"

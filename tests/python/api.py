@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import inspect
+import json
 import math
 import os
 import pickle
@@ -14,6 +15,7 @@ from pathlib import Path
 from unittest import mock
 
 import paddock
+from kazoo.security import OPEN_ACL_UNSAFE, make_acl
 from paddock import WriteOp
 from python_case import LIMIT, LONG_SESSION, Case, in_thread, main
 
@@ -288,11 +290,14 @@ class BothApis:
                                ("a tag", [{"tags": [""]}, {"metadata": {"Tags": "a"}}]),
                                ("@class", [{"metadata": {"@class": "a"}}]),
                                ("set_healthy", [{"metadata": {"instance_status": "DOWN"}}]),
+                               ("Java class", [{"payload_class": name} for name in ("", "a b", "a.", ".a", "a..b", "a.1", '"', "a\0")]),
+                               ("set_healthy", [{"metadata": {"instance_status": "DOWN"}, "healthy": False}]),
                                ("256 KiB", [{"tags": ["a" * size]} for size in (1 << 18, 1 << 21)])):
             for change in changes:
                 with self.subTest(str(change)[:50]), self.assertRaisesRegex(paddock.BadArguments, cause):
                     await self.zk.register_instance(**valid | change)
-        for change in ({"port": "80"}, {"tags": "v2"}, {"tags": [2]}, {"metadata": ["a"]}, {"metadata": {"weight": 2}}):
+        for change in ({"port": "80"}, {"tags": "v2"}, {"tags": [2]}, {"metadata": ["a"]}, {"metadata": {"weight": 2}},
+                       {"healthy": "no"}, {"payload_class": str}):
             with self.subTest(change), self.assertRaises(TypeError):
                 await self.zk.register_instance(**valid | change)
         for call in (self.zk.instances, self.zk.watch_instances):
@@ -316,10 +321,108 @@ class BothApis:
         async with self.zk.register_instance("web", "a", 80, tags=["old"]) as old, self.zk.watch_instances("web") as states:
             with self.other.register_instance("web", "a", 80, tags=["new"]):
                 await self.until_instances(states, [paddock.InstanceInfo("a", 80, ("new",))])
-                await self.zk.get("/")  # the recipe's read came first
-                with self.assertRaisesRegex(paddock.NodeExists, "another session has registered /services/web/a:80"):
-                    await old.set_healthy(True)
+                await old.set_healthy(True)
+                with self.assertLogs("paddock", "WARNING") as logged:
+                    await old.set_healthy(False)
+                    self.wait_for("the warning", lambda: self.other.status() and logged.output, LIMIT)
+                self.assertIn("call set_healthy() in every process", logged.output[0])
+                self.assertEqual(self.other.instances("web"), [paddock.InstanceInfo("a", 80, ("new",))])
+            self.wait_for_nodes("/services/web", 1)
+            self.assertEqual(self.other.instances("web"), [])
+            await old.set_healthy(True)
             await self.until_instances(states, [paddock.InstanceInfo("a", 80, ("old",))])
+
+    async def test_an_instance_that_starts_unhealthy_is_never_healthy_before_it_says_so(self):
+        async with self.zk.register_instance("web", "a", 80, healthy=False) as instance:
+            self.assertEqual((self.other.get("/services/web/a:80").version, self.other.instances("web")), (0, []))
+            await instance.set_healthy(True)
+            self.assertEqual(self.other.instances("web"), [paddock.InstanceInfo("a", 80)])
+
+    async def test_a_payload_class_keeps_the_details_and_only_springs_adds_a_uri_and_a_status(self):
+        spring = "org.springframework.cloud.zookeeper.discovery.ZookeeperInstance"
+        details = {"tags": ["v2"], "metadata": {"zone": "b"}}
+        for name, address, uri in ((None, "a", ""), ("java.lang.Void", "a", ""), ("shop.Outer$Größe2", "a", ""),
+                                   (spring, "a", "scheme://address:port"), (spring, "fd00::7", "scheme://[address]:port")):
+            async with self.zk.register_instance("web", address, 80, payload_class=name, **details) as instance:
+                self.assertEqual(self.other.instances("web"), [paddock.InstanceInfo(address, 80, ("v2",), {"zone": "b"})])
+                await instance.set_healthy(False)
+                record = json.loads(self.other.get(f"/services/web/{self.nodes('/services/web')[0]}").data)
+            metadata = {"zone": "b"} | ({"instance_status": "OUT_OF_SERVICE"} if uri else {})
+            self.assertEqual(record["payload"], {"@class": name or "java.util.LinkedHashMap", "tags": ["v2"], "metadata": metadata})
+            self.assertEqual("".join(part["value"] for part in (record["uriSpec"] or {"parts": []})["parts"]), uri)
+
+    async def test_children_are_watched_with_their_data(self):
+        async def until(**expected):
+            while (await states.next(LIMIT)).nodes != expected:
+                pass
+
+        async with self.zk.watch_child_nodes("/d") as states:
+            self.assertIsInstance((await states.next(LIMIT)).error, paddock.NoNode)
+            self.other.multi([WriteOp.create("/d"), WriteOp.create("/d/b", b"\0\xff"), WriteOp.create("/d/é")])
+            self.assertEqual(list((await states.next(LIMIT)).nodes.items()), [("b", paddock.Node(b"\0\xff", 0)), ("é", paddock.Node(b"", 0))])
+            self.other.multi([WriteOp.set("/d/b", b"1"), WriteOp.remove("/d/é"), WriteOp.create("/d/b/below")])
+            await until(b=paddock.Node(b"1", 1))
+            self.other.multi([WriteOp.remove("/d/b/below"), WriteOp.remove("/d/b"), WriteOp.create("/d/b", b"again")])
+            await until(b=paddock.Node(b"again", 0))
+            self.kazoo.create("/d/private", b"2", [make_acl("world", "anyone", admin=True)])
+            error = (await states.next(LIMIT)).error
+            self.assertEqual((type(error), "the child /d/private is unreadable" in str(error)), (paddock.NoAuth, True))
+            self.kazoo.set_acls("/d/private", OPEN_ACL_UNSAFE)
+            await until(b=paddock.Node(b"again", 0), private=paddock.Node(b"2", 0))
+            self.other.multi([WriteOp.remove("/d/b"), WriteOp.remove("/d/private")])
+            await until()
+            self.other.remove("/d")
+            self.assertIsInstance((await states.next(LIMIT)).error, paddock.NoNode)
+        with self.assertRaises(paddock.BadArguments):
+            await self.zk.watch_child_nodes("d")
+
+    async def test_the_leader_is_watched_in_each_layout(self):
+        async with self.zk.watch_leader("/e") as states:
+            for layout in ("kazoo", "curator", "both"):
+                self.assertIsInstance((await states.next(LIMIT)).error, paddock.NoNode)
+                first = self.connect(id="first", layout=layout).lock("/e").acquire()
+                self.assertEqual(await states.next(LIMIT), paddock.LeaderState("first"))
+                count = len(self.nodes("/e"))
+                second = in_thread(self.connect(id="second", layout=layout).lock("/e").acquire)
+                self.wait_for_nodes("/e", 2 * count)
+                first.release()
+                self.assertEqual(await states.next(LIMIT), paddock.LeaderState("second"))
+                second.result(LIMIT).release()
+
+    async def test_a_kept_node_returns_after_a_deletion_or_a_write_until_it_is_closed(self):
+        def is_restored():
+            with contextlib.suppress(paddock.NoNode):
+                return self.other.get("/a/b").data == b"\xff"
+
+        async with self.zk.keep_node("/a/b", b"\xff") as kept:
+            self.assertEqual(repr(kept), "<KeptNode keep_node /a/b>")
+            self.assertEqual(self.other.exists("/a/b").owner_session, (await self.zk.status()).session_id)
+            for disturb in (lambda: self.other.remove("/a/b"), lambda: self.other.set("/a/b", b"")):
+                disturb()
+                self.wait_for("the node", is_restored, LIMIT)
+        self.assertEqual(await self.zk.children("/a"), [])
+
+    async def test_a_node_that_exists_is_not_kept_and_the_error_names_the_way_out(self):
+        zk = self.open(layout="curator")
+        await zk.create("/a/persistent")
+        with self.other.keep_node("/a/theirs"):
+            async with zk.keep_node("/a/ours", b"1"), zk.join("/a", "member"):
+                for name, remedy in (("persistent", "remove it"), ("theirs", "retry after that session has expired"),
+                                     ("ours", "end that first"), ("member", "end that first")):
+                    with self.assertRaisesRegex(paddock.NodeExists, remedy):
+                        await zk.keep_node(f"/a/{name}", b"2")
+                with self.assertRaisesRegex(paddock.NodeExists, "end that first"):
+                    await zk.join("/a", "ours")
+                with self.assertRaises(paddock.Rejected):
+                    await zk.keep_node("/a/ours/below")
+                self.assertEqual((self.other.get("/a/ours"), len(self.nodes("/a"))), (paddock.Node(b"1", 0), 4))
+        await zk.remove("/a/persistent")
+        for name in ("persistent", "theirs", "ours", "member"):
+            async with zk.keep_node(f"/a/{name}", b"2"):
+                self.assertEqual(self.other.get(f"/a/{name}").data, b"2")
+        for path, data in (("a", b""), ("/a/", b""), ("/a/large", bytes(2 << 20))):
+            with self.assertRaises(paddock.BadArguments):
+                await zk.keep_node(path, data)
 
     async def test_an_interrupted_connection_ends_only_the_term_and_the_write_is_not_repeated(self):
         relay, hosts = self.relay()

@@ -1,6 +1,8 @@
 #!/usr/bin/python3
-"""The Python package with TLS and logins, and beside kazoo and Curator: interoperation.py SERVER"""
+"""The Python package with TLS and logins, and beside kazoo, Curator and Spring: interoperation.py SERVER"""
 import os
+import re
+import subprocess
 import sys
 from pathlib import Path
 from unittest import mock
@@ -9,10 +11,11 @@ sys.path[1:1] = [str(Path(__file__).resolve().parents[1] / folder) for folder in
 import curator
 from harness import cases
 from harness.agent import Agent
+from harness.java import SHORT_RUN, jdk_tool
 from harness.kerberos import REALM, Kdc
 from harness.keys import PASSWORD, Keys
 from harness.servers import free_port
-from python_case import LIMIT, Case, in_thread, paddock
+from python_case import LIMIT, Case, example, in_thread, paddock
 
 TlsFiles, UserLogin = paddock.TlsFiles, paddock.UserLogin
 
@@ -144,6 +147,18 @@ class BesideCurator(Case):
             java.ask("release", tag)
             waiter.result(LIMIT).release()
 
+    def test_a_consumer_with_its_own_payload_class_reads_the_manuals_tagged_instance(self):
+        jars, zk = f"{curator.fetch('5.4.0')}/*", self.connect()
+        [safe] = re.findall(r'payload_class="(.*?)"', example('tags=["v2"]'))
+        for service, port, options in (("default", 2, {}), ("safe", 2, {"payload_class": safe}),
+                                       ("safe", 3, {"payload_class": safe, "healthy": False})):
+            self.enterContext(zk.register_instance(service, "a", port, tags=["v2"], metadata={"zone": "b"}, **options))
+        subprocess.run([*jdk_tool("javac"), "-proc:none", "-cp", jars, "-d", self.directory, Path(__file__).with_name("TypedLookup.java")],
+                       check=True)
+        found = subprocess.check_output(["java", *SHORT_RUN, "-cp", f"{self.directory}:{jars}", "TypedLookup", self.hosts, "default", "safe"],
+                                        text=True, timeout=LIMIT)
+        self.assertEqual(found.splitlines(), ["default fails", "safe [1, 2]"])
+
     def test_curator_and_the_package_find_each_others_healthy_instances(self):
         cases.options.jars = curator.fetch("5.4.0")
         zk, java = self.connect(), Agent(*curator.command(), self.hosts)
@@ -155,6 +170,29 @@ class BesideCurator(Case):
                 self.wait_for(picked, lambda picked=picked: java.ask("pick", "web")[1] == [picked], LIMIT)
         java.ask("register", "web", "theirs", 81)
         self.assertEqual([instance.port for instance in zk.instances("web")], [81])
+
+
+class BesideSpring(Case):
+    def test_springs_load_balancer_calls_only_the_healthy_instances_of_its_class(self):
+        fetched = subprocess.run([Path(__file__).resolve().parents[2] / "scripts/fetch-peer", "spring-zookeeper", "4.3.0"],
+                                 text=True, stdout=subprocess.PIPE, check=False)
+        if fetched.returncode == 77:
+            self.skipTest("Spring Cloud ZooKeeper cannot be fetched")
+        fetched.check_returncode()
+        jars, zk = f"{fetched.stdout.strip()}/*", self.connect()
+        classes = {"default": None, "void": "java.lang.Void", "spring": "org.springframework.cloud.zookeeper.discovery.ZookeeperInstance"}
+        for service, name in classes.items():
+            for address, port in (("10.0.0.7", 1), ("fd00::7", 2), ("10.0.0.7", 3)):
+                instance = self.enterContext(zk.register_instance(service, address, port, tags=["v2"], metadata={"zone": "b"}, payload_class=name))
+            instance.set_healthy(False)
+        subprocess.run([*jdk_tool("javac"), "-proc:none", "-cp", jars, "-d", self.directory, Path(__file__).with_name("SpringLookup.java")],
+                       check=True)
+        settings = ("spring.main.web-application-type=none", "spring.main.banner-mode=off", "logging.level.root=off",
+                    f"spring.cloud.zookeeper.connect-string={self.hosts}", f"spring.cloud.zookeeper.block-until-connected-wait={LIMIT}")
+        found = subprocess.check_output(["java", *SHORT_RUN, "-cp", f"{self.directory}:{jars}", "lookup.SpringLookup", *classes,
+                                         *(f"--{setting}" for setting in settings)], text=True, timeout=2 * LIMIT)
+        self.assertEqual(found.splitlines(), ["default [nothing]", "void [1  {}, 2  {}, 3  {}]",
+                                              "spring [1 http://10.0.0.7:1 {zone=b}, 2 http://[fd00::7]:2 {zone=b}]"])
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import contextlib
 import functools
 import os
 import queue
+import re
 import shutil
 import signal
 import subprocess
@@ -46,6 +47,13 @@ def shared_server():
                     {"tickTime": 500, "maxSessionTimeout": LONG_SESSION * 1000, "forceSync": "no"})
     unittest.addModuleCleanup(server.kill)
     return server.start()
+
+
+def example(words):
+    """The one example of docs/python.md that contains `words`."""
+    page = (Path(__file__).resolve().parents[2] / "docs/python.md").read_text()
+    [source] = [text for text in re.findall(r"```python\n(.*?)\n```", page, re.DOTALL) if words in text]
+    return source
 
 
 def in_thread(function, *arguments, **keywords):

@@ -12,8 +12,7 @@ from harness import cases
 from harness.discovery import PendingQuery, instance, resolve
 from harness.servers import free_port
 from kazoo.security import make_acl, make_digest_acl
-from manual.pages import TOP, code_blocks
-from python_case import LIMIT, Case, paddock
+from python_case import LIMIT, Case, example, in_thread, paddock
 from secure_case import SecureCase
 
 InstanceInfo = paddock.InstanceInfo
@@ -98,6 +97,18 @@ class Consumers(DiscoveryCase, Case):
             client.set_acls("/services/web", [make_acl("world", "anyone", all=True)])
             self.wait_equal(lambda: self.health("web"), {"a:80": "passing"})
 
+    def test_workers_that_start_together_on_one_port_all_report_their_health(self):
+        server = self.start({"forceSync": "no"})
+        starts = [in_thread(self.connect(self.servers).register_instance, "web", "a", 80, healthy=False) for _ in range(4)]
+        workers = [start.result(LIMIT) for start in starts]
+        for is_healthy in (True, False, True):
+            for worker in workers:
+                worker.set_healthy(is_healthy)
+            self.wait_equal(lambda: self.health("web"), {"a:80": "passing" if is_healthy else "critical"})
+        while workers:
+            self.wait_equal(lambda: passing(server.http_port, "web"), [InstanceInfo("a", 80)])
+            workers.pop().close()
+
     def test_an_unreadable_instance_is_omitted_and_an_unreadable_service_is_an_error(self):
         self.start()
         client, zk = self.client(auth_data=[("digest", "a:b")]), self.connect(self.servers)
@@ -152,6 +163,21 @@ class Profiles(SecureCase):
             self.assertEqual(passing(self.http_port, "web"), [InstanceInfo("a", 80)])
 
 
+class WebService(Case):
+    def test_the_manuals_service_answers_as_soon_as_it_is_listed_and_leaves_before_it_stops(self):
+        port, zk = free_port(), self.connect()
+        # The pause after the instance has left lasts until the test has made its request.
+        source = example("def serve").replace('"127.0.0.1:2181"', "hosts").replace("time.sleep(2)", "input()")
+        program = self.program(f"{source}\nserve('127.0.0.1', {port}, http.server.SimpleHTTPRequestHandler)")
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with zk.watch_instances("web") as states:
+            for listed, proceed in (([InstanceInfo("127.0.0.1", port)], program.process.terminate), ([], program.proceed)):
+                until_instances(states, listed)
+                direct.open(f"http://127.0.0.1:{port}/", timeout=LIMIT).close()
+                proceed()
+        self.assertEqual(program.finish()[1], 0)
+
+
 class Proxy(DiscoveryCase, Case):
     def answers(self, port):
         """Those who answer 30 requests. An instance is missed with a probability below 1 in 50,000, and the caller then asks again."""
@@ -171,7 +197,7 @@ class Proxy(DiscoveryCase, Case):
             """, hosts=self.servers)
 
     def test_the_manuals_proxy_follows_a_failed_check_a_killed_host_and_a_leader_failure(self):
-        [source] = [block.text for block in code_blocks(TOP / "docs/python.md") if "def proxy" in block.text]
+        source = example("def proxy")
         self.assertLessEqual(len([line for line in source.splitlines() if line]), 15)
         ensemble, port, checked = self.start_ensemble({"forceSync": "no"}), free_port(), self.backend("checked")
         self.register("web", "checked", "--check-http", f"{checked.url}/health", *FAST_CHECKS, port=checked.port)

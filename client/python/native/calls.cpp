@@ -101,6 +101,11 @@ Expected<Fields> as_fields(const Expected<T>& result) {
     return Fields();
   } else if constexpr (std::is_same_v<T, Node>) {
     return Fields{result->data, std::to_string(result->version)};
+  } else if constexpr (std::is_same_v<T, std::map<std::string, Node>>) {
+    Fields fields;
+    for (const auto& [name, node] : result.value())
+      fields.insert(fields.end(), {name, node.data, std::to_string(node.version)});
+    return fields;
   } else if constexpr (std::is_same_v<T, NodeInfo>) {
     return node_info_fields(result.value());
   } else if constexpr (std::is_same_v<T, ConnectionStatus>) {
@@ -175,6 +180,8 @@ void start_watch(const OperationPtr& op, const Connection& zk, const Request& re
   const auto callback = [op](const auto& value) { deliver(op, as_fields(value)); };
   const std::string& path = request.fields.at(0);
   if (request.call == "watch_children") return keep_registration(op, zk.watch_children(path, callback));
+  if (request.call == "watch_child_nodes") return keep_registration(op, zk.watch_child_nodes(path, callback));
+  if (request.call == "watch_leader") return keep_registration(op, zk.watch_leader(path, callback));
   if (request.call == "watch_members") return keep_registration(op, zk.watch_members(path, callback));
   if (request.call == "watch_instances") return keep_registration(op, zk.watch_instances(path, callback));
   keep_registration(op, zk.watch(path, callback));
@@ -219,9 +226,12 @@ void perform(const OperationPtr& op, const Connection& zk, const Request& reques
   if (call == "remove" && fields.at(1).empty()) return finish(zk.remove(path, timeout));
   if (call == "remove") return finish(zk.remove(path, number(1), timeout));
   if (call == "join") return keep_registration(op, zk.join(path, fields.at(1), timeout).value());
+  if (call == "keep_node") return keep_registration(op, zk.keep_node(path, fields.at(1), timeout).value());
   if (call == "instances") return finish(zk.instances(path, timeout));
-  if (call == "register_instance")
-    return keep_instance(op, zk.register_instance(path, instance_of(fields, 1), timeout).value());
+  if (call == "register_instance") {
+    const InstanceOptions options{.healthy = number(1) != 0, .payload_class = fields.at(2)};
+    return keep_instance(op, zk.register_instance(path, instance_of(fields, 3), timeout, options).value());
+  }
   throw Error(Errc::bad_arguments, "unknown call " + call);
 }
 

@@ -39,16 +39,19 @@ from ._sync import (
     Connection,
     Held,
     InstanceRegistration,
+    KeptNode,
     Lock,
     Membership,
     Watch,
     connect,
 )
 from ._values import (
+    ChildNodesState,
     ChildrenState,
     ConnectionStatus,
     GroupState,
     InstanceInfo,
+    LeaderState,
     Node,
     NodeInfo,
     NodeState,
@@ -59,10 +62,11 @@ from ._values import (
 )
 
 __all__ = [
-    "AlreadyHeld", "AuthFailed", "BadArguments", "BadVersion", "Calls", "Cancelled", "ChildrenState", "Closed", "Connection",
-    "ConnectionStatus", "Error", "Forked", "GroupState", "Held", "InstanceInfo", "InstanceRegistration", "Lock", "LockLost",
-    "LockTimeout", "Membership", "NoAuth", "NoNode", "Node", "NodeExists", "NodeInfo", "NodeState", "NotEmpty", "NotReleased",
-    "Rejected", "ServiceState", "TlsFiles", "Unavailable", "UnknownOutcome", "UserLogin", "Watch", "WriteOp", "connect",
+    "AlreadyHeld", "AuthFailed", "BadArguments", "BadVersion", "Calls", "Cancelled", "ChildNodesState", "ChildrenState", "Closed",
+    "Connection", "ConnectionStatus", "Error", "Forked", "GroupState", "Held", "InstanceInfo", "InstanceRegistration", "KeptNode",
+    "LeaderState", "Lock", "LockLost", "LockTimeout", "Membership", "NoAuth", "NoNode", "Node", "NodeExists", "NodeInfo", "NodeState",
+    "NotEmpty", "NotReleased", "Rejected", "ServiceState", "TlsFiles", "Unavailable", "UnknownOutcome", "UserLogin", "Watch",
+    "WriteOp", "connect",
 ]
 
 if TYPE_CHECKING:

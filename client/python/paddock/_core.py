@@ -35,6 +35,7 @@ from ._errors import (
 )
 from ._native import ACTIVE, DONE, WAITING, library, logger
 from ._values import (
+    ChildNodesState,
     ChildrenState,
     ConnectionState,
     ConnectionStatus,
@@ -45,6 +46,7 @@ from ._values import (
     GroupState,
     InstanceInfo,
     Layout,
+    LeaderState,
     Node,
     NodeInfo,
     NodeState,
@@ -702,7 +704,7 @@ def _end_collected(op: int, session: Session, warning: str) -> None:
 
 
 class Registration(Resource):
-    """A membership, a registered instance or a watch. It also ends when it is collected."""
+    """A membership, a kept node, a registered instance or a watch. It also ends when it is collected."""
 
     def __init__(self, scope: Scope, call: str, timeout: float | None, fields: list[bytes], warning: str = "") -> None:
         super().__init__(scope.client)
@@ -754,10 +756,21 @@ def membership(scope: Scope, group: str, member: str, timeout: float | None) -> 
                         f"join {group}: {member} has left, because its Membership was discarded; keep it, or use `with`")
 
 
+class KeptNode(Registration):
+    def __init__(self, scope: Scope, path: str, data: Data, timeout: float | None) -> None:
+        self._name = f"keep_node {path}"
+        super().__init__(scope.around_caller(), "keep_node", timeout, [_values.text("path", path), _values.data(data)],
+                         f"{self._name}: the node is deleted, because its KeptNode was discarded; keep it, or use `with`")
+
+    def __str__(self) -> str:
+        return f"{self._name}{', closed' if self.is_closed() else ''}"
+
+
 class RegisteredInstance(Registration):
     def __init__(self, scope: Scope, service: str, address: str, port: int, tags: Iterable[str],
-                 metadata: Mapping[str, str] | None, timeout: float | None) -> None:
-        fields = [_values.text("service", service), *_values.instance(address, port, tags, metadata)]
+                 metadata: Mapping[str, str] | None, healthy: bool, payload_class: str | None, timeout: float | None) -> None:
+        fields = [_values.text("service", service), *_values.instance_options(healthy, payload_class),
+                  *_values.instance(address, port, tags, metadata)]
         self._name = f"register_instance {service} {address}:{port}"
         super().__init__(scope.around_caller(), "register_instance", timeout, fields,
                          f"{self._name}: the instance has left, because its InstanceRegistration was discarded; keep it, or use `with`")
@@ -788,6 +801,17 @@ def group_state(found: list[bytes] | Error) -> GroupState:
 
 def children_state(found: list[bytes] | Error) -> ChildrenState:
     return ChildrenState(error=found) if isinstance(found, Error) else ChildrenState(list(map(_native.text, found)))
+
+
+def child_nodes_state(found: list[bytes] | Error) -> ChildNodesState:
+    if isinstance(found, Error):
+        return ChildNodesState(error=found)
+    return ChildNodesState({_native.text(name): Node(data, int(version))
+                            for name, data, version in zip(found[::3], found[1::3], found[2::3], strict=True)})
+
+
+def leader_state(found: list[bytes] | Error) -> LeaderState:
+    return LeaderState(error=found) if isinstance(found, Error) else LeaderState(_native.text(found[0]))
 
 
 class Subscription(Registration, Generic[T]):

@@ -12,6 +12,7 @@ from . import _core
 from ._errors import Closed
 from ._values import (
     DEFAULT_TIMEOUT,
+    ChildNodesState,
     ChildrenState,
     ConnectionStatus,
     Data,
@@ -21,6 +22,7 @@ from ._values import (
     GroupState,
     InstanceInfo,
     Layout,
+    LeaderState,
     Node,
     NodeInfo,
     NodeState,
@@ -154,6 +156,10 @@ class Membership(_Registered):
     """Keeps a member in its group, also through new sessions, until it is closed or garbage collected."""
 
 
+class KeptNode(_Registered):
+    """Keeps an ephemeral node, also through new sessions, until it is closed or garbage collected."""
+
+
 class InstanceRegistration(_Registered):
     """Keeps an instance of a service registered, also through new sessions, until it is closed or garbage collected."""
 
@@ -166,6 +172,9 @@ class InstanceRegistration(_Registered):
 
         It waits until the servers have the change. Even after Unavailable, the client keeps the new health, and writes it
         when it can. Repeating the current health sends nothing.
+
+        While a later registration of the same address and port has the node, this only stores the health, with which the
+        instance returns. If that turns it unhealthy, a warning is logged.
         """
         run(self._instance.set_healthy(is_healthy, timeout))
 
@@ -284,18 +293,39 @@ class Calls:
         """Returns the sorted members. A group that nobody has joined is empty."""
         return run(self._scope.of_caller().names("members", group, timeout))
 
-    def register_instance(self, service: str, address: str, port: int, *, tags: Iterable[str] = (),
-                          metadata: Mapping[str, str] | None = None, timeout: float | None = DEFAULT_TIMEOUT) -> InstanceRegistration:
-        """Registers a healthy instance until the result is closed. That of a crashed process stays until its session expires.
+    def keep_node(self, path: str, data: Data = b"", *, timeout: float | None = DEFAULT_TIMEOUT) -> KeptNode:
+        """Creates an ephemeral node and its missing parents, and keeps it until the result is closed.
 
-        `service` is a name such as "web", which stands for "/services/web", or such a path with another base. The instance
-        replaces one with the same address and port. DNS, Consul's API, `paddock service` and Curator see it.
+        The client creates it again after a lost session or a deletion, and undoes any change of its data. It is not fenced, and is
+        no lock: if another client creates the node between two sessions, this one logs a warning and waits.
+
+        Raises NodeExists if the node exists, or if this connection already keeps it. The node of a crashed process exists until its
+        session expires.
+        """
+        return KeptNode(_core.KeptNode(self._scope, path, data, timeout))
+
+    def register_instance(self, service: str, address: str, port: int, *, tags: Iterable[str] = (),
+                          metadata: Mapping[str, str] | None = None, healthy: bool = True, payload_class: str | None = None,
+                          timeout: float | None = DEFAULT_TIMEOUT) -> InstanceRegistration:
+        """Registers an instance until the result is closed. That of a crashed process stays until its session expires.
+
+        `service` is a name such as "web", which stands for "/services/web", or such a path with another base. DNS, Consul's API,
+        `paddock service` and Curator see the instance. Of several connections that register one address and port, the last one
+        keeps the node, and an earlier one returns when that one leaves.
+
+        With `healthy=False`, consumers omit the instance until set_healthy(True). It still replaces a healthy predecessor.
+
+        `payload_class` is the Java class as which Curator and Spring read the tags and metadata. If a consumer expects another
+        class, its lookup of the whole service fails. Every consumer accepts "java.lang.Void", and sees no payload. With
+        "org.springframework.cloud.zookeeper.discovery.ZookeeperInstance", Spring also gets the metadata, the health and an http
+        URI. The default is "java.util.LinkedHashMap", if there are tags or metadata.
 
         With a chroot, the discovery ports see it only if their base path includes the chroot. A missing base is created so that
         everyone may read it and add services. If another client disables the instance, that lasts until its health or session
         changes.
         """
-        return InstanceRegistration(_core.RegisteredInstance(self._scope, service, address, port, tags, metadata, timeout))
+        return InstanceRegistration(_core.RegisteredInstance(self._scope, service, address, port, tags, metadata, healthy,
+                                                             payload_class, timeout))
 
     def instances(self, service: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> list[InstanceInfo]:
         """Returns the healthy instances of a service, whoever has registered them, sorted by address and port.
@@ -347,6 +377,18 @@ class Calls:
     def watch_children(self, path: str) -> Watch[ChildrenState]:
         """Follows children(), as watch() follows a node."""
         return Watch(_core.Subscription(self._scope, "watch_children", path, _core.children_state))
+
+    def watch_child_nodes(self, path: str) -> Watch[ChildNodesState]:
+        """Follows the children of a node with their data, as watch() follows a node.
+
+        A change reads only the child that has changed, or the names and the new children. A state is no snapshot: it can show a
+        part of a multi(). While a child is unreadable, the `error` is NoAuth, whose message names that child.
+        """
+        return Watch(_core.Subscription(self._scope, "watch_child_nodes", path, _core.child_nodes_state))
+
+    def watch_leader(self, path: str) -> Watch[LeaderState]:
+        """Follows leader(), as watch() follows a node. It lags, and can miss a term, so never act as the leader because of it."""
+        return Watch(_core.Subscription(self._scope, "watch_leader", path, _core.leader_state))
 
     def status(self) -> ConnectionStatus:
         """Returns the state of the connection and the session's id, without waiting for a server."""

@@ -97,6 +97,22 @@ class ChildrenState:
 
 
 @dataclass(frozen=True)
+class ChildNodesState:
+    """What watch_child_nodes() reports: the `nodes` by name, in sorted order, or else `error`."""
+
+    nodes: dict[str, Node] | None = None
+    error: Error | None = None
+
+
+@dataclass(frozen=True)
+class LeaderState:
+    """What watch_leader() reports: the `id` of the `leader`, or else `error`. That is NoNode while nobody leads."""
+
+    leader: str | None = None
+    error: Error | None = None
+
+
+@dataclass(frozen=True)
 class InstanceInfo:
     """A healthy instance of a service. `address` is a host name, or an IP address without brackets.
 
@@ -291,6 +307,11 @@ def instance(address: str, port: int, tags: Iterable[str], metadata: Mapping[str
     tag_fields = [text("each tag", tag) for tag in tags]
     entries = [text("each key and value of metadata", part) for entry in (metadata or {}).items() for part in entry]
     return [text("address", address), b"%d" % port, b"%d" % len(tag_fields), *tag_fields, b"%d" % (len(entries) // 2), *entries]
+
+
+def instance_options(healthy: bool, payload_class: str | None) -> list[bytes]:
+    _require(payload_class != "", "payload_class must be the name of a Java class, such as java.lang.Void")
+    return [flag("healthy", healthy), b"" if payload_class is None else text("payload_class", payload_class)]
 
 
 def _servers(value: str) -> bytes:

@@ -24,6 +24,7 @@ from ._errors import Closed
 from ._native import logger
 from ._values import (
     DEFAULT_TIMEOUT,
+    ChildNodesState,
     ChildrenState,
     ConnectionStatus,
     Data,
@@ -33,6 +34,7 @@ from ._values import (
     GroupState,
     InstanceInfo,
     Layout,
+    LeaderState,
     Node,
     NodeInfo,
     NodeState,
@@ -43,7 +45,7 @@ from ._values import (
 )
 from ._waiting import Monitor, run_async
 
-__all__ = ["Calls", "Connection", "Held", "InstanceRegistration", "Lock", "Membership", "Watch", "connect"]
+__all__ = ["Calls", "Connection", "Held", "InstanceRegistration", "KeptNode", "Lock", "Membership", "Watch", "connect"]
 
 T = TypeVar("T")
 R = TypeVar("R", bound="_Registered")
@@ -219,6 +221,10 @@ class Membership(_Registered):
     """Keeps a member in its group, also through new sessions, until it is closed or garbage collected."""
 
 
+class KeptNode(_Registered):
+    """Keeps an ephemeral node, also through new sessions, until it is closed or garbage collected."""
+
+
 class InstanceRegistration(_Registered):
     """Keeps an instance of a service registered, also through new sessions, until it is closed or garbage collected."""
 
@@ -324,11 +330,16 @@ class Calls:
         """Returns the sorted members. A group that nobody has joined is empty."""
         return run_async(self._scope.of_caller().names("members", group, timeout))
 
+    def keep_node(self, path: str, data: Data = b"", *, timeout: float | None = DEFAULT_TIMEOUT) -> _Opening[KeptNode]:
+        """Keeps an ephemeral node, also through new sessions. Use `async with`, or await it and keep the result."""
+        return _Opening(KeptNode(_core.KeptNode(self._scope, path, data, timeout)))
+
     def register_instance(self, service: str, address: str, port: int, *, tags: Iterable[str] = (),
-                          metadata: Mapping[str, str] | None = None,
+                          metadata: Mapping[str, str] | None = None, healthy: bool = True, payload_class: str | None = None,
                           timeout: float | None = DEFAULT_TIMEOUT) -> _Opening[InstanceRegistration]:
-        """Registers a healthy instance of a service. Use `async with`, or await it and keep the result."""
-        return _Opening(InstanceRegistration(_core.RegisteredInstance(self._scope, service, address, port, tags, metadata, timeout)))
+        """Registers an instance of a service. Use `async with`, or await it and keep the result."""
+        return _Opening(InstanceRegistration(_core.RegisteredInstance(self._scope, service, address, port, tags, metadata, healthy,
+                                                                      payload_class, timeout)))
 
     def instances(self, service: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[list[InstanceInfo]]:
         """Returns the healthy instances of a service, sorted by address and port. An unknown service is empty."""
@@ -377,6 +388,14 @@ class Calls:
     def watch_children(self, path: str) -> _Opening[Watch[ChildrenState]]:
         """Follows children(), as watch() follows a node."""
         return _Opening(Watch(_core.Subscription(self._scope, "watch_children", path, _core.children_state)))
+
+    def watch_child_nodes(self, path: str) -> _Opening[Watch[ChildNodesState]]:
+        """Follows the children of a node with their data, as watch() follows a node."""
+        return _Opening(Watch(_core.Subscription(self._scope, "watch_child_nodes", path, _core.child_nodes_state)))
+
+    def watch_leader(self, path: str) -> _Opening[Watch[LeaderState]]:
+        """Follows leader(), as watch() follows a node. It lags, so never act as the leader because of it."""
+        return _Opening(Watch(_core.Subscription(self._scope, "watch_leader", path, _core.leader_state)))
 
     def status(self) -> _Call[ConnectionStatus]:
         """Returns the state of the connection and the session's id, without waiting for a server."""

@@ -290,13 +290,14 @@ struct WriteOp {
   Version version;
 };
 
-// Keeps a watch or a membership until it is destroyed or assigned to. It may outlive its Connection.
+// Keeps a watch, a membership or a node until it is destroyed or assigned to. It may outlive its Connection.
 // Ending a watch waits for its running callback, unless that callback is the caller. If the caller loses a
 // lock meanwhile, the calls of that callback fail with Errc::cancelled.
 //
 // Ending a membership waits up to 2 s for the deletion of its node, but not without a connection or after the
 // loss of the caller's lock. The client then deletes the node when it can. In any case, later reads and
-// writes of the Connection see that the member has left, unless an ACL denies the deletion.
+// writes of the Connection see that the member has left, unless an ACL denies the deletion. The node of
+// Connection::keep_node() ends in the same way.
 class [[nodiscard]] Registration {
  public:
   Registration() = default;
@@ -320,6 +321,17 @@ struct InstanceInfo {
   friend bool operator==(const InstanceInfo&, const InstanceInfo&) = default;
 };
 
+// The further settings of Connection::register_instance().
+struct InstanceOptions {
+  // False: consumers omit the instance until set_healthy(true). It still replaces a healthy predecessor.
+  bool healthy = true;
+  // The Java class as which Curator and Spring read the tags and metadata. If a consumer expects another
+  // class, its lookup of the whole service fails. Every consumer accepts "java.lang.Void", and sees no
+  // payload. With "org.springframework.cloud.zookeeper.discovery.ZookeeperInstance", Spring also gets the
+  // metadata, the health and an http URI. Empty: "java.util.LinkedHashMap", if there are tags or metadata.
+  std::string payload_class = {};
+};
+
 // Keeps an instance registered until it is destroyed or assigned to. It ends as the Registration of a
 // membership does, and may outlive its Connection.
 class [[nodiscard]] InstanceRegistration {
@@ -331,6 +343,9 @@ class [[nodiscard]] InstanceRegistration {
   // An unhealthy instance stays registered, but DNS, Curator and Connection::instances() omit it. Waits until
   // the servers have the change. Even if this fails, the client keeps the new health, and writes it when it
   // can. Repeating the current health sends nothing. Any thread may call this.
+  //
+  // While a later registration of the same address and port has the node, this succeeds and only stores the
+  // health, with which the instance returns. If that turns it unhealthy, a warning is logged.
   [[nodiscard]] Expected<> set_healthy(bool is_healthy, const Timeout& timeout = {}) const;
 
  private:
@@ -483,12 +498,25 @@ class Connection {
   // Sorted. A group that nobody has joined is empty.
   Expected<std::vector<std::string>> members(std::string_view group, const Timeout& timeout = {}) const;
 
+  // Creates an ephemeral node and its missing parents, and keeps it until the Registration ends. The client
+  // creates it again after a lost session or a deletion, and undoes any change of its data. It is no lock:
+  // the node is absent between two sessions, and if another client creates it then, this one logs a warning
+  // and waits. It is not fenced. Errc::node_exists: the node exists, or this Connection already keeps it.
+  // The node of a crashed process exists until its session expires.
+  Expected<Registration> keep_node(std::string_view path, std::string_view data,
+                                   const Timeout& timeout = {}) const;
+
   // Registers a healthy instance until the result ends, also through new sessions. The instance of a crashed
   // process stays until its session expires. `service` is a name such as "web", which stands for
-  // "/services/web", or such a path with another base. The node is named ADDRESS:PORT, and replaces one of
-  // that name from another session. DNS, Consul's API, `paddock service` and Curator see the instance.
+  // "/services/web", or such a path with another base. DNS, Consul's API, `paddock service` and Curator see
+  // the instance. Its node is named ADDRESS:PORT. Of several sessions that register this name, the last one
+  // keeps the node, and an earlier one returns when that one leaves.
   Expected<InstanceRegistration> register_instance(std::string_view service, const InstanceInfo& instance,
                                                    const Timeout& timeout = {}) const;
+  // The same with options: register_instance("web", {"10.0.0.7", 80}, 30s, {.healthy = false}).
+  Expected<InstanceRegistration> register_instance(std::string_view service, const InstanceInfo& instance,
+                                                   const Timeout& timeout,
+                                                   const InstanceOptions& options) const;
   // The healthy instances of a service, whoever has registered them, sorted by address and port. As with
   // Consul's `?passing`, the name matches in any letter case, and an unknown service is empty. Nodes that are
   // invalid or unreadable are omitted. Errc::no_auth: the service itself is unreadable.
@@ -535,6 +563,15 @@ class Connection {
   Registration watch_children(
       std::string_view path,
       const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const;
+  // The same for the children of a node with their data, by name. A change reads only the child that has
+  // changed, or the names and the new children. The value is no snapshot: it can show a part of a multi().
+  // While a child is unreadable, the result is Errc::no_auth, whose message names that child.
+  Registration watch_child_nodes(
+      std::string_view path,
+      const std::function<void(const Expected<std::map<std::string, Node>>&)>& callback) const;
+  // The same for leader(). It lags, and can miss a term, so never act as the leader because of it.
+  Registration watch_leader(std::string_view path,
+                            const std::function<void(const Expected<std::string>&)>& callback) const;
 
   // Does not wait. Fails only with Errc::auth_failed, Errc::closed or Errc::forked.
   Expected<ConnectionStatus> status() const;

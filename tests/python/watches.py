@@ -1,0 +1,235 @@
+#!/usr/bin/python3
+"""Watches of children, kept nodes and registrations under faults, and the manual's pool of workers: watches.py SERVER [--seed N]"""
+import contextlib
+import itertools
+import random
+import sys
+import threading
+from pathlib import Path
+
+sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
+from harness.ensemble import Ensemble
+from python_case import (
+    LIMIT,
+    LONG_SESSION,
+    Case,
+    Relay,
+    cases,
+    example,
+    in_thread,
+    paddock,
+)
+
+WriteOp = paddock.WriteOp
+SHORT_SESSION = 3
+GET_DATA, SET_DATA = 4, 5  # opcodes
+
+
+class Latest:
+    """Reads a watch on a thread, and keeps its latest state."""
+
+    def __init__(self, watch):
+        self.state = watch.next(LIMIT)
+        in_thread(self.read, watch)
+
+    def read(self, watch):
+        for state in watch:
+            self.state = state
+
+
+class ThreeServers(Case):
+    def start_ensemble(self):
+        settings = {"forceSync": "no", "minSessionTimeout": 1000, "maxSessionTimeout": LONG_SESSION * 1000}
+        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3, settings)
+        self.addCleanup(self.ensemble.kill)
+        self.ensemble.start()
+        self.servers = ",".join(f"127.0.0.1:{member.port}" for member in self.ensemble)
+        self.direct = self.connect(self.servers)
+
+    def replace_leader(self):
+        leader = self.ensemble.wait_leader()
+        self.ensemble.kill(leader)
+        self.ensemble.wait_leader()
+        self.ensemble.start(leader)
+
+
+class RandomChanges(ThreeServers):
+    def change(self, choices):
+        path, other = (f"/d/{choices.randrange(30)}" for _ in range(2))
+        data = choices.randbytes(choices.choice((0, 1, 8, 3000)))
+        with contextlib.suppress(paddock.NoNode, paddock.NodeExists, paddock.NotEmpty, paddock.UnknownOutcome):
+            kind = choices.choices(("set", "remove", "replace", "move", "clear"), (50, 20, 15, 14, 1))[0]
+            if kind == "set":
+                self.direct.set(path, data, timeout=LIMIT)
+            elif kind == "remove":
+                self.direct.remove(path, timeout=LIMIT)
+            elif kind == "clear":
+                names = self.direct.children("/d", timeout=LIMIT)
+                self.direct.multi([*(WriteOp.remove(f"/d/{name}") for name in names), WriteOp.remove("/d")], timeout=LIMIT)
+            else:
+                self.direct.multi([WriteOp.remove(path), WriteOp.create(path if kind == "replace" else other, data)], timeout=LIMIT)
+
+    def keep_changing(self, choices, stop):
+        for count in itertools.count():
+            self.change(choices)
+            if stop.wait(0.005) and count >= 50:
+                return
+
+    def is_equal_to_the_tree(self, watched):
+        """Reads the tree each time, because a write with an unknown outcome may still happen."""
+        try:
+            tree = {name: self.direct.get(f"/d/{name}", timeout=LIMIT) for name in self.direct.children("/d", timeout=LIMIT)}
+        except paddock.NoNode:
+            return all(isinstance(each.state.error, paddock.NoNode) for each in watched)
+        return all(each.state.nodes == tree for each in watched)
+
+    def owner_of_the_kept_node(self):
+        found = self.direct.exists("/kept", timeout=LIMIT)
+        return found and found.owner_session
+
+    # --- Faults. Each calls `meanwhile` while the watcher is cut off, so that the last changes have no later event.
+
+    def disconnect(self, meanwhile):
+        for relay in self.relays:
+            relay.flows.clear()
+        meanwhile()
+        for relay in self.relays:
+            relay.disconnect()
+            relay.flows.set()
+
+    def expire(self, meanwhile):
+        self.disconnect(lambda: (self.wait_for("the expiry", lambda: not self.owner_of_the_kept_node(), LIMIT), meanwhile()))
+
+    def fail_the_leader(self, meanwhile):
+        self.replace_leader()
+        meanwhile()
+
+    def test_the_watch_ends_equal_to_the_tree_after_each_fault(self):
+        self.start_ensemble()
+        self.relays, choices = [Relay(member) for member in self.ensemble], random.Random(cases.options.seed)
+        zk = self.connect(",".join(relay.address for relay in self.relays), session_timeout=SHORT_SESSION)
+        self.enterContext(zk.keep_node("/kept", timeout=LIMIT))
+        watched = [Latest(each.watch_child_nodes("/d")) for each in (zk, zk, self.connect(self.servers))]
+        faults = [*[self.disconnect] * 3, *[self.expire] * 2, self.fail_the_leader]
+        for fault in choices.sample(faults, len(faults)):
+            stop = threading.Event()
+            self.addCleanup(stop.set)
+            writer = in_thread(self.keep_changing, random.Random(choices.random()), stop)
+
+            def finish(stop=stop, writer=writer):
+                stop.set()
+                writer.result(LIMIT)
+
+            fault(choices.choice((finish, lambda: None)))
+            self.wait_for("the kept node", lambda: self.owner_of_the_kept_node() == zk.status().session_id, LIMIT)
+            finish()
+            self.wait_for(f"the tree after {fault.__name__}", lambda: self.is_equal_to_the_tree(watched), LIMIT)
+
+
+class ManyChildren(Case):
+    def test_one_change_among_10000_children_reads_little_data(self):
+        (relay, hosts), other, reads = self.relay(), self.connect(), []
+        other.create("/d")
+        for first in range(0, 10000, 1000):
+            other.multi([WriteOp.create(f"/d/{number}", bytes(200)) for number in range(first, first + 1000)], timeout=LIMIT)
+        relay.before_request(GET_DATA, lambda: reads.append(1))
+        with self.connect(hosts).watch_child_nodes("/d") as states:
+            while (nodes := states.next(LIMIT).nodes) is None:  # a busy machine needs more than 5 s
+                pass
+            self.assertEqual((len(nodes), len(reads)), (10000, 10000))
+            for change, name, node in ((WriteOp.set("/d/7", b"1"), "7", paddock.Node(b"1", 1)), (WriteOp.remove("/d/8"), "8", None),
+                                       (WriteOp.create("/d/new"), "new", paddock.Node(b"", 0))):
+                other.multi([change])
+                self.assertEqual(states.next(LIMIT).nodes.get(name), node)
+            self.assertLessEqual(len(reads), 10003)
+
+
+class LostSessions(Case):
+    def fragile(self):
+        relay, hosts = self.relay()
+        return relay, self.connect(hosts, session_timeout=SHORT_SESSION)
+
+    def owner(self, path):
+        found = self.kazoo.exists(path)
+        return found and found.ephemeralOwner
+
+    def test_a_kept_node_that_another_client_takes_meanwhile_is_reported_and_returns(self):
+        (relay, zk), other = self.fragile(), self.connect()
+        with zk.keep_node("/a", b"ours"), self.assertLogs("paddock", "WARNING") as logged:
+            relay.flows.clear()
+            self.wait_for("the expiry", lambda: not self.owner("/a"), LIMIT)
+            with other.keep_node("/a", b"theirs"):
+                relay.flows.set()
+                self.wait_for("the warning", lambda: zk.status() and "another client has created it" in str(logged.output), LIMIT)
+                self.assertEqual(other.get("/a"), paddock.Node(b"theirs", 0))
+            self.wait_for("its return", lambda: self.owner("/a") == zk.status().session_id, LIMIT)
+
+    def test_the_last_registration_keeps_the_node_whichever_session_expires(self):
+        (old_relay, old), (new_relay, new), path = self.fragile(), self.fragile(), "/services/web/a:80"
+        draining = old.register_instance("web", "a", 80)
+        with draining, new.register_instance("web", "a", 80), old.keep_node("/old"):
+            draining.set_healthy(False, timeout=LIMIT)
+            new_relay.flows.clear()
+            self.wait_for("the predecessor", lambda: self.owner(path) == old.status().session_id, LIMIT)
+            new_relay.flows.set()
+            self.wait_for("the successor", lambda: self.owner(path) == new.status().session_id, LIMIT)
+            old_relay.flows.clear()
+            self.wait_for("the expiry", lambda: not self.owner("/old"), LIMIT)
+            old_relay.flows.set()
+            self.wait_for("the new session", lambda: self.owner("/old"), LIMIT)
+            for is_healthy in (True, False):
+                draining.set_healthy(is_healthy, timeout=LIMIT)
+            self.wait_for("the successor", lambda: self.owner(path) == new.status().session_id, LIMIT)
+            self.wait_for("its health", lambda: new.instances("web", timeout=LIMIT), LIMIT)
+
+    def test_a_write_of_the_predecessor_that_is_in_flight_does_not_reach_the_successors_node(self):
+        relay, hosts = self.relay()
+        sent, proceed, new = threading.Event(), threading.Event(), self.connect()
+        self.addCleanup(proceed.set)
+        relay.before_request(SET_DATA, lambda: (sent.set(), proceed.wait()))
+        with self.connect(hosts).register_instance("web", "a", 80) as draining:
+            written = in_thread(draining.set_healthy, False, timeout=LIMIT)
+            self.assertTrue(sent.wait(LIMIT))
+            with new.register_instance("web", "a", 80):
+                proceed.set()
+                written.result(LIMIT)
+                self.assertEqual(new.instances("web"), [paddock.InstanceInfo("a", 80)])
+
+
+class Pool(ThreeServers):
+    SHARDS = tuple(map(str, range(60)))  # one of three workers gets none with a probability below 1 in 10^10
+
+    def worker(self, name):
+        """Each term of its work has a node that names the shard and the worker."""
+        source = example("def run_worker").replace('"127.0.0.1:2181", session_timeout=10', "hosts, session_timeout=4")
+        return self.program(f"""{source}
+async def work(shard, held):
+    async with held.keep_node(f"/running/{{shard}}-{name}-{{held.fence}}"):
+        await held.sleep(None)
+asyncio.run(run_worker({self.SHARDS}, 2, work))""", hosts=self.servers)
+
+    def expect_shared_by(self, *names):
+        def is_shared():
+            running = [node.split("-") for node in self.direct.children("/running", timeout=LIMIT)]
+            return sorted(shard for shard, _, _ in running) == sorted(self.SHARDS) and {name for _, name, _ in running} == set(names)
+
+        self.wait_for(f"each shard once among {names}", is_shared, LIMIT)
+
+    def test_the_manuals_pool_survives_a_killed_worker_and_a_leader_failure(self):
+        self.assertLessEqual(len(example("def run_worker").splitlines()), 40)
+        self.start_ensemble()
+        self.direct.create("/running")
+        workers = {name: self.worker(name) for name in "abc"}
+        self.expect_shared_by(*"abc")
+        workers["a"].kill()
+        self.expect_shared_by(*"bc")
+        workers["b"].kill()
+        self.replace_leader()
+        self.expect_shared_by("c")
+        self.worker("d")
+        self.expect_shared_by(*"cd")
+
+
+if __name__ == "__main__":
+    cases.parse(("--seed", {"type": int, "default": 1}))
+    cases.run()
