@@ -126,8 +126,8 @@ struct Recovered {
   Zxid last_logged;          // last durable record; what lies above commit_point stays pending
   std::vector<Append> tail;  // records above `checkpoint`, contiguous, in order; seq unused
   bool empty = false;        // nothing was ever stored here
-  bool initialized =
-      false;            // and the operator has said that this server is new (ZooKeeper's file `initialize`)
+  // The log has no transaction, and the operator has declared this server new (ZooKeeper's file `initialize`).
+  bool initialized = false;
   std::string lineage;  // that was written with the current epoch; empty if it is not known
   bool copied = false;  // the directory is a copy, and its server has entered no epoch since
   bool from_zookeeper = false;  // this start has taken over the data of a server of ZooKeeper

@@ -390,18 +390,19 @@ class StoreOpener {
   }
 
   // The operator's file must not vouch for a disk that is lost later, so INITIALIZED replaces it. A server
-  // that is killed before its first epoch is then still new.
+  // that is killed before its first epoch is then still new. Only the engine decides whether a store without
+  // a transaction counts as empty: it does if its epoch is that of a standalone server, for example.
   Status consume_initialize_file() {
     Recovered& recovered = opened_.recovered;
-    recovered.initialized = recovered.empty && survey_.data.has(kInitializedFile);
+    const bool may_be_new = recovered.last_logged == Zxid{};
+    recovered.initialized = may_be_new && survey_.data.has(kInitializedFile);
     const StoreDirectories roots = options_.dirs().roots();
     for (const std::string& root : roots.distinct()) {
       const auto exists = env_.exists(kInitializeFile.in(root));
       if (!exists) return exists.fault();
       if (!*exists) continue;
-      recovered.initialized = recovered.empty;
-      Status done =
-          recovered.empty ? write_whole_file(env_, store_.data, kInitializedFile.name, "") : ok_status();
+      recovered.initialized = may_be_new;
+      Status done = may_be_new ? write_whole_file(env_, store_.data, kInitializedFile.name, "") : ok_status();
       if (done) done = remove_file_if_there(env_, root, kInitializeFile.in(root));
       if (!done) return done;
     }

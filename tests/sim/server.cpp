@@ -179,7 +179,8 @@ void Server::start() {
   store::Recovered& recovered = *opened;
   if (setup_ && setup_->is_joining && recovered.empty) recovered.damage = "db.autocreate is false";
   // Java's begin a history as soon as they are a quorum.
-  recovered.initialized = java_.has_value() || (setup_ && setup_->may_bootstrap && recovered.empty);
+  const bool is_declared_new = setup_ && setup_->may_bootstrap && recovered.last_logged == Zxid{};
+  recovered.initialized = java_.has_value() || is_declared_new;
   // Nor do they store a commit point, which would make them refuse each other.
   if (java_ && world_.has_lost_writes) recovered.confirmed = Zxid{};
   world_.tell("s{} starts: epochs {}/{}, checkpoint {}, committed {}, logged {}", id_.value,

@@ -27,6 +27,12 @@ struct EmptyMember {
     driver.submit(WriteEpochs{driver.next_seq(), {1, 1}});
     REQUIRE(driver.wait());
   }
+  void log_transaction() {
+    StoreDriver driver(env, options);
+    expect_open(driver);
+    driver.submit_to(1);
+    REQUIRE(driver.wait());
+  }
   void initialize(const std::string& directory) {
     REQUIRE(env.make_directories(directory).ok());
     REQUIRE(env.open(directory + "/initialize", Env::Open::create).ok());
@@ -62,9 +68,19 @@ TEST_CASE_METHOD(EmptyMember, "an initialize file declares a member new for as l
   CHECK(start().damage.empty() == options.autocreates_database);
 }
 
+TEST_CASE_METHOD(EmptyMember, "an initialize file applies until the first transaction, also after an epoch") {
+  enter_epoch();
+  initialize("/data");
+  CHECK(start().initialized);
+  CHECK(start().initialized);
+  log_transaction();
+  CHECK_FALSE(start().initialized);
+}
+
 TEST_CASE_METHOD(EmptyMember,
                  "a member with data removes an initialize file, so that it declares nothing later") {
   enter_epoch();
+  log_transaction();
   initialize("/data");
   CHECK_FALSE(start().initialized);
   CHECK_FALSE(*env.exists("/data/initialize"));
