@@ -48,11 +48,9 @@ class PromotionRun {
     }
     Server& leader = world_.server(new_voter().replica()->engine().status().leader());
     world_.quiet = true;
-    writer_->move_to(leader.id());
-    await("the client does not connect", [this] { return writer_->is_idle(); });
-    request_promotion();
-    await("the promotion is not proposed",
-          [&] { return leader.replica()->engine().status().configs().is_pending(); });
+    // The leader closes the connection if a request of the session arrives late through its previous server.
+    const bool is_proposed = propose_promotion(leader) || propose_promotion(leader);
+    require(is_proposed, "Z13", "the promotion is not proposed");
     fail(leader);
     note_coverage();
     for (const ServerId id : healthy_) {
@@ -96,6 +94,16 @@ class PromotionRun {
   }
 
   Server& new_voter() { return *world_.servers.back(); }
+
+  // Returns false if the client loses its connection first.
+  bool propose_promotion(Server& leader) {
+    writer_->move_to(leader.id());
+    await("the client does not connect", [this] { return writer_->is_idle(); });
+    request_promotion();
+    const auto is_proposed = [&] { return leader.replica()->engine().status().configs().is_pending(); };
+    await("the promotion is not proposed", [&] { return is_proposed() || !writer_->is_connected(); });
+    return is_proposed();
+  }
 
   void request_promotion() {
     zab::Membership added;

@@ -134,10 +134,13 @@ class Run {
 
   void recover() {
     nemesis_->stop();
-    const Instant healed = world_.scheduler.now();
+    Instant healed = world_.scheduler.now();
     const size_t before = writes();
     const auto has_recovered = [&] { return writes() > before && everybody_serves(); };
-    while (!has_recovered() && step(bound(healed))) {
+    while (!has_recovered()) {
+      if (step(bound(healed))) continue;
+      if (!end_wait_for_oracle()) break;
+      healed = world_.scheduler.now();
     }
     // Epochs of a few dozen transactions can end faster than a server with a slow disk synchronizes. Such a
     // server must join when the clients stop writing. A real epoch has 2^32 transactions.
@@ -264,6 +267,23 @@ class Run {
     };
     if (std::ranges::any_of(world_.servers, leads_earlier_epoch)) return "a removed server has a later epoch";
     return nullptr;
+  }
+
+  // With an oracle, an empty voter completes no quorum. That is a documented wait while the oracle allows no
+  // voter, so the operator lets it allow the one that reports this.
+  bool end_wait_for_oracle() {
+    if (!world_.knobs.has_oracle || world_.oracle.acting_alone(world_.scheduler.now())) return false;
+    for (const auto& server : world_.servers) {
+      if (!server->up()) continue;
+      const zab::WaitReason wait = server->replica()->engine().status().wait_reason();
+      if (wait.kind != zab::WaitReason::Kind::voters_empty) continue;
+      if (world_.server(*wait.servers.begin()).disk().durable().epochs.current > 0) continue;
+      world_.tell("the operator lets the oracle allow s{}", server->id().value);
+      world_.coverage.insert("oracle: an empty voter waits for it");
+      world_.oracle.allow(server->id());
+      return true;
+    }
+    return false;
   }
 
   // Plays the operator when the time is up. The other servers get no more time.

@@ -127,6 +127,15 @@ TEST_CASE("observers synchronize with followers and write through them") {
   CHECK(runs["observer masters: a request is passed on"] >= 30);
 }
 
+TEST_CASE("an empty voter waits while the oracle allows no voter") {
+  const RunResult result = run({.seed = 10302500, .etcd = true});
+  CHECK_FALSE(result.violation);
+}
+
+TEST_CASE("a promotion is requested again if the session's move closes its connection") {
+  CHECK_FALSE(run({.seed = 1972, .promotions = true}).violation);
+}
+
 TEST_CASE("the voter that the oracle allows commits alone") {
   auto runs = count_coverage({.oracle = true}, 60);
   CHECK(runs["oracle: a voter commits alone"] >= 40);
