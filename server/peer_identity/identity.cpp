@@ -211,7 +211,8 @@ std::vector<LinkId> PeerIdentity::take_packet(LinkId link, bool is_from_leader,
   if (!role.leads || (type != PacketType::follower_info && type != PacketType::observer_info)) return {};
   if (const auto info = jute::decoded<quorum::LearnerInfo>(data)) {
     const ServerId id{info->server_id};
-    directories_.note_introduced(link, zab::is_recovering(id) ? zab::usual_id(id) : id,
+    const auto is_member = [this](ServerId each) { return context_.members.contains(each); };
+    directories_.note_introduced(link, zab::is_recovering_among(id, is_member) ? zab::usual_id(id) : id,
                                  quorum::directory_id_in(data));
   }
   return {};

@@ -213,6 +213,16 @@ Sentences explain_previous_voters(const WaitState& state) {
   return text;
 }
 
+Sentences explain_differing_files(const WaitState& state) {
+  Sentences text = {fmt::format("{} other voters than this server, and this server has found no leader",
+                                clause(state.reason.servers, "lists", "list"))};
+  add_start(state, text);
+  text.emplace_back(
+      "Give all servers the same server.N lines, and restart each one whose lines you change, without "
+      "waiting for the others to serve");
+  return text;
+}
+
 Sentences explain_voters_empty(const WaitState& state) {
   std::set<ServerId> empty;
   std::set<ServerId> copies;
@@ -279,6 +289,8 @@ Sentences sentences_of(const WaitState& state) {
       return explain_data_seen(state);
     case WaitKind::previous_voters_missing:
       return explain_previous_voters(state);
+    case WaitKind::files_differ:
+      return explain_differing_files(state);
     case WaitKind::voters_empty:
       return explain_voters_empty(state);
     case WaitKind::copied:

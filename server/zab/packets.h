@@ -22,14 +22,19 @@ Bytes encode_packet(BytesPool& pool, PacketType type, Zxid zxid, std::string_vie
 inline constexpr size_t kPacketDataOffset = 16;
 
 // A recovering server joins its leader under a second id (rule "forgotten promises"), because an Apache
-// leader counts anything that arrives under a voter's id. No configuration has ids below this one, and the
-// ids that a leader assigns to anonymous learners start at -1.
+// leader counts anything that arrives under a voter's id. Server 0 uses this id, and server 1 the next lower
+// one. The ids that a leader assigns to anonymous learners start at -1.
 inline constexpr int64_t kRecoveringIds = -(int64_t{1} << 32);
 inline ServerId recovering_id(ServerId self) {
-  return ServerId{kRecoveringIds - self.value};
+  const uint64_t wrapped = static_cast<uint64_t>(kRecoveringIds) - static_cast<uint64_t>(self.value);
+  return ServerId{static_cast<int64_t>(wrapped)};
 }
-inline bool is_recovering(ServerId id) {
-  return id.value < kRecoveringIds;
+// For the highest 2^32 ids, the second id wraps around into the same range, so only the members show which
+// of the two an id is. `is_member` is a predicate on a ServerId.
+template <class IsMember>
+bool is_recovering_among(ServerId id, const IsMember& is_member) {
+  const bool may_have_wrapped = id.value > INT64_MAX + kRecoveringIds;
+  return id.value <= kRecoveringIds || (may_have_wrapped && !is_member(id) && is_member(recovering_id(id)));
 }
 // The inverse of recovering_id().
 inline ServerId usual_id(ServerId recovering) {

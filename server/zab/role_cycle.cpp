@@ -334,6 +334,7 @@ void RoleCycle::election_message(ServerId from, const quorum::Notification& mess
   if (is_electing() && !is_stopping_ && vote.log && log_.identity.forget_previous_voters_like(*vote.log))
     start_election();
   find_former_voters(from, message.config, vote);
+  compare_files(from, message.config);
   // The oracle must not let this server lead alone while the other voter takes part.
   if (is_electing() && configs_.is_voter(from) && message.zxid != kNoVote) {
     configs_.rely_on(std::nullopt);
@@ -474,7 +475,19 @@ void RoleCycle::find_former_voters(ServerId from, const std::string& text, const
   state_.peers[from].has_old_files = theirs && theirs->is_voter(context_.self());
 }
 
+// Rule "mixed files". A difference that a reconfiguration has made ends when the later version is adopted.
+void RoleCycle::compare_files(ServerId from, const std::string& text) {
+  if (from == context_.self() || !configs_.find(from)) return;
+  std::optional<Membership>& other = state_.peers[from].other_files;
+  other.reset();
+  const Membership& own = configs_.committed();
+  auto theirs = parse_membership(text);
+  if (!theirs || theirs->members.empty() || same_voters(*theirs, own)) return;
+  if (!context_.options.reconfig_enabled || theirs->version == own.version) other = std::move(*theirs);
+}
+
 void RoleCycle::note_reconfigured() {
+  state_.peers.expire(&Peer::other_files);
   known_revision_ = configs_.revision();
   if (leading()) leading()->reconfigured();
   if (started_at_) update_election_peers();

@@ -106,6 +106,7 @@ class RoleCycle {
   void take_committed_config(ServerId from, const std::string& text, const ReceivedVote& vote);
   void take_pending_config(ServerId from, const LogSummary& sender);
   void find_former_voters(ServerId from, const std::string& text, const ReceivedVote& vote);
+  void compare_files(ServerId from, const std::string& text);
   void note_reconfigured();
   void update_election_peers();
 

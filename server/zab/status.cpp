@@ -51,6 +51,7 @@ WaitReason EngineStatus::wait_reason() const {
   if (!is_looking && wait.kind != Kind::other_cluster) wait = {};
   if (is_looking && wait.kind == Kind::none) wait = state_.commit_guard.wait_reason(state_.context.now);
   if (is_looking && wait.kind == Kind::none) wait = missing_quorum();
+  if (is_looking && wait.kind == Kind::none) wait = differing_files();
   if (roles_.learning() && phase() == Phase::discovery && wait.kind == Kind::none)
     wait = awaited_by_candidate();
   return wait.kind == Kind::none && phase() != Phase::broadcast ? state_.link_failures.wait_reason() : wait;
@@ -100,6 +101,14 @@ WaitReason EngineStatus::missing_quorum() const {
   if (abstaining.empty()) return {};
   if (log_summary().state == LogSummary::State::intact) return {Kind::voters_empty, abstaining};
   return {Kind::first_start, absent_from(configs().committed())};
+}
+
+WaitReason EngineStatus::differing_files() const {
+  std::set<ServerId> servers;
+  for (const auto& [id, last] : reachable_peers()) {
+    if (state_.peers.of(id).other_files) servers.insert(id);
+  }
+  return servers.empty() ? WaitReason{} : WaitReason{WaitReason::Kind::files_differ, servers};
 }
 
 // The chosen candidate does not lead, because its data has previous voters that this server's lacks.

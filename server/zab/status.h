@@ -132,6 +132,7 @@ class EngineStatus {
 
  private:
   WaitReason missing_quorum() const;
+  WaitReason differing_files() const;
   WaitReason awaited_by_candidate() const;
 
   const EngineState& state_;

@@ -17,6 +17,7 @@ struct WaitReason {
     data_elsewhere,           // `servers` have the data, and too few of them are available
     data_seen,                // no voter reports data, but the empty `servers` have heard of some
     previous_voters_missing,  // the voters have changed, and a quorum of the old ones needs `servers`
+    files_differ,             // the files of `servers` list other voters than this server's
     voters_empty,             // `servers` are empty or copies, and the other reachable ones are no quorum
     copied,                   // this directory is a copy or has one, so `servers` must report first
     other_cluster,            // `servers` have data of a different cluster

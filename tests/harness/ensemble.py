@@ -44,23 +44,25 @@ class Member(Server):
 
 class Ensemble:
     """`kinds`: the program of each server, in order. `observers`: numbers of those that do not vote.
-    `hosts`: where each runs, if not all here: (address, command that runs another there)."""
+    `hosts`: where each runs, if not all here: (address, command that runs another there).
+    `ids`: their numbers, if not 1..N."""
 
-    def __init__(self, directory, kinds, settings=None, defines=None, observers=(), hosts=None):
+    def __init__(self, directory, kinds, settings=None, defines=None, observers=(), hosts=None, ids=None):
         self.directory = Path(directory)
         self.hosts = hosts or [("127.0.0.1", ())] * len(kinds)
         self.members = {}
-        given = {number: [free_port() for _ in range(3)] for number in range(1, len(kinds) + 1)}
-        lines = {f"server.{n}": f"{self.hosts[n - 1][0]}:{quorum}:{election}{':observer' if n in observers else ''}"
+        given = {number: [free_port() for _ in range(3)] for number in ids or range(1, len(kinds) + 1)}
+        host_of = dict(zip(given, self.hosts))
+        lines = {f"server.{n}": f"{host_of[n][0]}:{quorum}:{election}{':observer' if n in observers else ''}"
                  for n, (_, quorum, election) in given.items()}
-        for number, kind in enumerate(kinds, 1):
+        for number, kind in zip(given, kinds):
             own = {**SETTINGS, **(settings or {}), **lines, "clientPort": given[number][0],
-                   "clientPortAddress": self.hosts[number - 1][0]}
+                   "clientPortAddress": host_of[number][0]}
             if number in observers:
                 own["peerType"] = "observer"
             own.setdefault("reconfigEnabled", "false")
             self.members[number] = Member(number, kind, self.directory / f"s{number}", own, defines,
-                                          self.hosts[number - 1][1])
+                                          host_of[number][1])
 
     def __getitem__(self, number):
         return self.members[number]

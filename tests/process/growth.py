@@ -36,6 +36,25 @@ class GrowthCase(WaitCase):
         self.assert_serves()
         self.ensemble.kill()
 
+    def restart_one_by_one(self, kinds, dead, order, ids=(1, 2, 3, 4, 5), observers=()):
+        """The manual's procedure. The first three ids are the old voters, and the others may have observed them."""
+        old, added = ids[:3], ids[3:]
+        self.create(kinds, name=f"ensemble{next(NUMBERS)}", ids=ids)
+        self.configure(ids, voters=old, observers=observers)
+        self.fill(*old, *observers)
+        if dead is not None:
+            self.ensemble.kill(dead)
+        running = []
+        for number in (*added, *order):
+            if self.ensemble[number].is_running:
+                self.ensemble[number].terminate()
+            self.configure((number,), voters=ids)
+            self.ensemble.start(number)
+            running.append(number)
+            self.write(self.ensemble[number], f"after-{number}")
+        self.assert_serves({"kept", *(f"after-{number}" for number in running)})
+        self.ensemble.kill()
+
 
 NUMBERS = itertools.count(1)
 
@@ -46,6 +65,14 @@ class AbsentServers(GrowthCase):
 
     def test_three_grow_to_five(self):
         self.grow_to_five([cases.options.server] * 3, cases.options.server)
+
+    def test_three_grow_to_five_by_restarts_beside_a_dead_voter(self):
+        for dead, *order in itertools.permutations((1, 2, 3)):
+            self.restart_one_by_one(5, dead, order)
+        self.restart_one_by_one(5, 20, (0, 7), ids=(20, 0, 7, 90, 3))
+
+    def test_two_observers_are_promoted_by_restarts_beside_a_dead_voter(self):
+        self.restart_one_by_one(5, 1, (2, 3), observers=(4, 5))
 
     def test_voters_that_never_came_are_removed_before_the_first_start(self):
         self.create(5)
@@ -81,6 +108,10 @@ class PreviousRelease(GrowthCase):
     def test_three_grow_to_five_under_either_candidate(self):
         for second, third, added in itertools.product((self.new, self.old), repeat=3):
             self.grow_to_five([self.old, second, third], added)
+
+    def test_three_grow_to_five_by_restarts_with_new_servers_of_the_other_release(self):
+        for old, added in itertools.permutations((self.new, self.old)):
+            self.restart_one_by_one([old] * 3 + [added] * 2, None, (1, 2, 3))
 
     def test_it_opens_a_directory_that_has_previous_voters(self):
         self.interrupt_growth()

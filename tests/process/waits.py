@@ -29,6 +29,7 @@ REASONS = {
     "data_elsewhere": "this server holds no data, and waits for a leader that has it",
     "data_seen": "seen that this cluster had data",
     "previous_voters_missing": "the voters have changed",
+    "files_differ": "other voters than this server",
     "voters_empty": "no quorum can confirm that this server has every acknowledged write",
     "copied": "the data directory of this server is a copy",
     "other_cluster": "another history (data of a different cluster)",
@@ -62,7 +63,7 @@ class WaitCase(HistoryCase):
         kinds = [cases.options.server] * kinds if isinstance(kinds, int) else kinds
         self.ensemble = Ensemble(self.directory / name, kinds, **options)
         self.addCleanup(self.ensemble.kill)
-        self.lines = {n: self.ensemble[1].settings[f"server.{n}"].removesuffix(":observer") for n in self.ensemble.members}
+        self.lines = {member.number: member.settings[f"server.{member.number}"].removesuffix(":observer") for member in self.ensemble}
         self.paused = set()
         return self.ensemble
 
@@ -237,6 +238,33 @@ class Waits(WaitCase):
             self.ensemble[number].terminate()
             self.ensemble[number].start()
         self.assert_serves(())
+
+    def test_first_start_ends_with_the_file_initialize_after_a_standalone_start_without_clients(self):
+        self.create()
+        self.configure((1,), voters=())
+        self.ensemble.start(1)[1].terminate()
+        self.configure((1,), voters=self.lines)
+        self.ensemble.start(1, 2, wait=False)
+        self.reach(first_start=(1, 2))
+        paths = [self.advice(number, "create the file initialize .* restart it. Here that is (.*)$") for number in (1, 2)]
+        for number, path in enumerate(paths, 1):
+            Path(path).touch()
+            self.ensemble[number].terminate()
+            self.ensemble[number].start()
+        self.assert_serves(())
+
+    def test_files_differ_ends_when_all_servers_of_a_halved_ensemble_have_the_new_lines(self):
+        self.create(4)
+        self.fill()
+        self.ensemble.kill(1, 3, 4)
+        self.configure((1,), voters=(1, 2))
+        self.ensemble.start(1, wait=False)
+        self.reach(files_differ=(1, 2))
+        self.advice(1, r"(server 2 lists .* Give all servers the same server\.N lines, and restart each one whose lines you change)")
+        self.ensemble[2].terminate()
+        self.configure((2,), voters=(1, 2))
+        self.ensemble.start(2, wait=False)
+        self.assert_serves()
 
     def test_lone_start_ends_when_the_others_are_reconnected(self):
         self.create(settings={"group.1": "1:2:3", "weight.1": 10, "weight.2": 1, "weight.3": 1}).start(2, 3, wait=False)

@@ -342,7 +342,7 @@ void Rules::packet_sent(Server& server, LinkId link, ServerId peer, const quorum
   }
   if (type == PacketType::observer_info) {
     const auto info = jute::decoded<quorum::LearnerInfo>(packet.data.view());
-    syncs_[{server.id(), link}].nameless = info && zab::is_recovering(ServerId{info->server_id});
+    syncs_[{server.id(), link}].nameless = info && info->server_id <= zab::kRecoveringIds;
   }
   if (type == PacketType::ack || type == PacketType::ack_epoch) {
     Sync& sync = syncs_[{server.id(), link}];
@@ -465,7 +465,7 @@ void Rules::packet_received(Server& server, LinkId link, ServerId peer, const qu
       return;
     case PacketType::observer_info: {
       const auto info = jute::decoded<quorum::LearnerInfo>(packet.data.view());
-      const bool nameless = info && zab::is_recovering(ServerId{info->server_id});
+      const bool nameless = info && info->server_id <= zab::kRecoveringIds;
       sync.nameless = nameless;
       if (nameless) readmissions_.asks(server.id(), link, peer, world_.scheduler.now());
       return;

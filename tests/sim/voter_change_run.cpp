@@ -1,77 +1,21 @@
 #include "tests/sim/voter_change_run.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
 #include "tests/sim/election_mesh.h"
-#include "tests/sim/ensemble.h"
+#include "tests/sim/mixed_files.h"
 #include "tests/sim/operator/deployment.h"
 #include "tests/sim/standing_run.h"
+#include "tests/sim/voter_changes.h"
 
 namespace paddock::sim {
 namespace {
-
-using ServerIds = Deployment::Ids;
-
-// The server.N lines of one file. A single line means a standalone server.
-struct ServerLines {
-  ServerIds voters;
-  ServerIds observers = {};
-
-  ServerIds members() const {
-    ServerIds all = voters;
-    all.insert(all.end(), observers.begin(), observers.end());
-    return all;
-  }
-  bool lists(int64_t id) const { return std::ranges::count(members(), id) > 0; }
-  zab::Membership membership() const {
-    zab::Membership result;
-    for (const int64_t id : members()) result.members[ServerId{id}] = member_of(ServerId{id});
-    for (const int64_t id : observers) result.members[ServerId{id}].observer = true;
-    return result;
-  }
-};
-
-struct VoterChange {
-  const char* name;
-  uint64_t weight;
-  std::vector<ServerLines> files;  // in the order of the edits; only one: the faults strike the first start
-  bool may_wipe = true;
-  ServerIds absent = {};  // these never run, and the others must manage without them
-};
-
-// With an even number of previous voters, a wiped disk is an exception of the failure model.
-const std::vector<VoterChange>& voter_changes() {
-  static const ServerLines one{{1}};
-  static const ServerLines three{{1, 2, 3}};
-  static const ServerLines five{{1, 2, 3, 4, 5}};
-  static const std::vector<VoterChange> changes{
-      {"bootstraps three voters", 3, {three}},
-      {"bootstraps five voters", 1, {five}},
-      {"grows from one to three", 5, {one, three}},
-      {"grows from three to five", 8, {three, five}},
-      {"grows twice", 2, {one, three, five}},
-      {"changes the new voters again", 1, {three, five, {{1, 2, 3, 4, 6}}}},
-      {"shrinks from five to three", 1, {five, three}},
-      {"lets previous voters observe", 2, {three, {{3, 4, 5}, {1, 2}}}},
-      {"grows from two to three", 1, {{{1, 2}}, three}, false},
-      {"halves four voters", 1, {{{1, 2, 3, 4}}, {{1, 2}}}, false},
-      {"grows to three without a new server", 1, {one, three}, false, {3}},
-      {"grows to five without an old and a new server", 1, {three, five}, false, {3, 5}},
-  };
-  return changes;
-}
-
-const VoterChange& draw_voter_change(Random& random) {
-  uint64_t total = 0;
-  for (const VoterChange& change : voter_changes()) total += change.weight;
-  uint64_t left = random.below(total);
-  auto change = voter_changes().begin();
-  for (; left >= change->weight; ++change) left -= change->weight;
-  return *change;
-}
 
 class VoterChangeRun {
  public:
@@ -80,6 +24,8 @@ class VoterChangeRun {
 
   void run() {
     site_.note(change_.name);
+    site_.world.tell("the ids are {}", fmt::join(change_.servers, ", "));
+    for (const int64_t id : change_.servers) site_.add_server(id);
     for (const int64_t id : change_.files.front().members()) give_file(id, 0);
     if (change_.files.size() > 1) {
       site_.repair();
@@ -88,10 +34,15 @@ class VoterChangeRun {
     }
     for (const int64_t id : change_.absent) remove(id);
     for (size_t file = std::min<size_t>(1, last_file()); file <= last_file(); ++file) {
+      if (file > 0 && random_.one_in(4)) {
+        restart_one_by_one(file);
+        continue;
+      }
       for (uint64_t left = 1 + random_.below(3); left > 0; --left) {
-        const int64_t down = stop_two_followers();
+        const std::optional<int64_t> down = stop_two_followers();
         edit_some_files(file);
         strike_next_epoch(down);
+        if (file > 0 && random_.one_in(3)) run_without(draw_dead_server());
       }
     }
     finish();
@@ -101,6 +52,9 @@ class VoterChangeRun {
   size_t last_file() const { return change_.files.size() - 1; }
   bool is_absent(int64_t id) const { return std::ranges::count(change_.absent, id) > 0; }
   bool has_entered_epoch(int64_t id) { return site_.disk(id).epochs.current > 0; }
+  ServerIds members_except(std::optional<int64_t> id) const {
+    return id ? site_.members_except(*id) : site_.members;
+  }
   void pass_time(int64_t ms) {
     site_.run_until([] { return false; }, ms);
   }
@@ -144,13 +98,44 @@ class VoterChangeRun {
     }
   }
 
+  // --- Old and new files side by side
+
+  std::optional<int64_t> draw_dead_server() {
+    return random_.one_in(4) ? std::nullopt : std::optional(site_.any(site_.members));
+  }
+
+  void run_without(std::optional<int64_t> dead) {
+    if (dead) site_.stop(*dead);
+    start_all(members_except(dead));
+    require_progress_with_mixed_files(site_);
+  }
+
+  // The manual's procedure, usually beside a dead server. Each restart is a crash.
+  void restart_one_by_one(size_t file) {
+    site_.note("restarts the servers one by one");
+    const std::optional<int64_t> dead = draw_dead_server();
+    const ServerIds old = site_.shuffled(members_except(dead));
+    const ServerLines& lines = change_.files[file];
+    for (const int64_t id : lines.members()) {
+      if (!is_absent(id) && !file_of_.contains(id)) give_file(id, file);
+    }
+    run_without(dead);
+    for (const int64_t id : old) {
+      if (!lines.lists(id)) continue;
+      site_.wait(1000);
+      give_file(id, file);
+      site_.wait(1000);
+      run_without(dead);
+    }
+  }
+
   // --- Faults
 
-  // The first misses some writes. Returns the second, which stays down for the next epoch, or 0.
-  int64_t stop_two_followers() {
+  // The first misses some writes. Returns the second, which stays down for the next epoch.
+  std::optional<int64_t> stop_two_followers() {
     ServerIds followers = site_.shuffled(change_.files.front().voters);
     std::erase(followers, site_.leader());
-    if (followers.size() < 2 || random_.one_in(4)) return 0;
+    if (followers.size() < 2 || random_.one_in(4)) return std::nullopt;
     if (!random_.one_in(4)) {
       site_.stop(followers[0]);
       site_.wait(1000);
@@ -192,8 +177,8 @@ class VoterChangeRun {
   }
 
   // One server is cut off at a step of the next epoch, together with some others. Both sides then run.
-  void strike_next_epoch(int64_t down) {
-    for (const int64_t id : site_.shuffled(site_.members_except(down))) {
+  void strike_next_epoch(std::optional<int64_t> down) {
+    for (const int64_t id : site_.shuffled(members_except(down))) {
       if (!random_.one_in(12)) site_.start(id);
     }
     const int64_t victim = await_step();
@@ -309,7 +294,7 @@ class VoterChangeRun {
 
   Deployment& site_;
   Random& random_;
-  const VoterChange& change_;
+  const VoterChange change_;
   std::map<int64_t, size_t> file_of_;
   bool may_wipe_;
   bool has_wiped_ = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "protocol/base/check.h"
 #include "tests/sim/election_mesh.h"
 #include "tests/sim/ensemble.h"
 #include "tests/sim/rules.h"
@@ -40,7 +41,9 @@ bool World::is_voter(ServerId id) const {
 }
 
 Server& World::server(ServerId id) {
-  return *servers.at(static_cast<size_t>(id.value - 1));
+  const auto found = std::ranges::find(servers, id, [](const auto& each) { return each->id(); });
+  PADDOCK_CHECK(found != servers.end(), "there is no server {}", id.value);
+  return **found;
 }
 
 }  // namespace paddock::sim

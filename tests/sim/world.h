@@ -35,7 +35,7 @@ struct World {
   std::map<ServerId, Zxid> damaged;
   Scheduler scheduler;
   Net net;
-  std::vector<std::unique_ptr<Server>> servers;  // server i has id i + 1
+  std::vector<std::unique_ptr<Server>> servers;  // server i has id i + 1, except in a voter-change run
   std::unique_ptr<ElectionMesh> mesh;
   std::unique_ptr<Rules> rules;  // null in an operator run
   Observer* observer = nullptr;

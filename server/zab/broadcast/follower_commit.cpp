@@ -55,7 +55,7 @@ uint64_t FollowerCommit::settled_round() const {
 // An Apache follower can acknowledge NEWLEADER before its log is durable, so it gets only committed entries.
 Zxid FollowerCommit::sync_end(const Progress& learner) const {
   if (!learner.features().is_paddock) return {};
-  if (is_recovering(learner.server())) return announced_;
+  if (context_.configs.is_recovering(learner.server())) return announced_;
   return learner.is_voter() && is_quorum_with(learner.server()) ? announced_ : Zxid{};
 }
 

@@ -33,16 +33,15 @@ struct VoterData {
   bool is_blank = false;
 
   // It adds the server to `support`. `server` may be a recovering id.
-  void add_to(Support& support, ServerId server) const {
-    const ServerId id = is_recovering(server) ? usual_id(server) : server;
-    if (is_recovering(server)) {
-      support.empty.insert(id);
-      if (is_blank) support.blank.insert(id);
+  void add_to(Support& support, ServerId server, const Configs& configs) const {
+    if (configs.is_recovering(server)) {
+      support.empty.insert(usual_id(server));
+      if (is_blank) support.blank.insert(usual_id(server));
       return;
     }
-    support.voters.insert(id);
-    if (is_intact) support.intact.insert(id);
-    if (is_unmoved) support.unmoved.insert(id);
+    support.voters.insert(server);
+    if (is_intact) support.intact.insert(server);
+    if (is_unmoved) support.unmoved.insert(server);
   }
 };
 
@@ -55,20 +54,20 @@ class EpochQuorums {
   void join(ServerId server, uint32_t accepted, const VoterData& assumed = {}) {
     if (epoch_) return;
     highest_ = std::max(highest_, accepted);
-    assumed.add_to(joined_, server);
+    assumed.add_to(joined_, server, *configs_);
     if (is_complete(joined_)) epoch_ = highest_ + 1;
   }
   // Nullopt until a quorum has joined.
   std::optional<uint32_t> epoch() const { return epoch_; }
 
   // ACKEPOCH.
-  void promise(ServerId server, const VoterData& data = {}) { data.add_to(promised_, server); }
+  void promise(ServerId server, const VoterData& data = {}) { data.add_to(promised_, server, *configs_); }
   bool has_promise(ServerId server) const { return contains(promised_, server); }
   bool promised() const { return is_complete(promised_); }
   // The ACK of NEWLEADER.
   void note_synced(ServerId server) { synced_.insert(server); }
   bool synced() const {
-    return synced_.contains(is_recovering(self_) ? usual_id(self_) : self_) &&
+    return synced_.contains(configs_->is_recovering(self_) ? usual_id(self_) : self_) &&
            configs_->may_establish_epoch(synced_);
   }
 
@@ -76,15 +75,16 @@ class EpochQuorums {
   void forget(ServerId server) {
     for (Support* const support : {&joined_, &promised_}) {
       for (auto* const ids : {&support->voters, &support->intact, &support->unmoved}) ids->erase(server);
-      if (!is_recovering(server)) continue;
+      if (!configs_->is_recovering(server)) continue;
       for (auto* const ids : {&support->empty, &support->blank}) ids->erase(usual_id(server));
     }
     synced_.erase(server);
   }
 
  private:
-  static bool contains(const Support& support, ServerId server) {
-    return is_recovering(server) ? support.empty.contains(usual_id(server)) : support.voters.contains(server);
+  bool contains(const Support& support, ServerId server) const {
+    return configs_->is_recovering(server) ? support.empty.contains(usual_id(server))
+                                           : support.voters.contains(server);
   }
   bool is_complete(const Support& support) const {
     return contains(support, self_) && configs_->may_begin_epoch(support);

@@ -54,7 +54,7 @@ void LeaderDiscovery::join(Progress& learner, uint32_t accepted) {
 
 bool LeaderDiscovery::takes_part(const Progress& learner) const {
   const ServerId server = learner.server();
-  return learner.is_voter() || configs_.is_former_voter(server) || is_recovering(server);
+  return learner.is_voter() || configs_.is_former_voter(server) || configs_.is_recovering(server);
 }
 
 // FOLLOWERINFO shows only the accepted epoch. If the assumption is wrong, the promises are no quorum.
@@ -80,7 +80,7 @@ void LeaderDiscovery::choose_epoch() {
 }
 
 std::set<ServerId> LeaderDiscovery::absent_from_bootstrap() const {
-  if (epoch_ != 0 || !is_recovering(own_id_) || context_.now < last_progress_.plus_ms(kUsualJoinMs))
+  if (epoch_ != 0 || !configs_.is_recovering(own_id_) || context_.now < last_progress_.plus_ms(kUsualJoinMs))
     return {};
   std::set<ServerId> absent = configs_.voters_except(context_.self());
   std::erase_if(absent, [this](ServerId id) {
@@ -147,7 +147,7 @@ bool LeaderDiscovery::take_promise(const Progress& learner, int32_t current_epoc
   ahead_.erase(learner.link());
   if (!position || (!is_in_time && takes_part(learner))) {
     has_uncounted_ = true;
-  } else if (is_recovering(server)) {
+  } else if (configs_.is_recovering(server)) {
     take_support(learner, log);
   } else if (inherited_.is_ahead(*position) && !is_excused(learner, *position)) {
     ahead_.insert(learner.link());
@@ -171,7 +171,8 @@ bool LeaderDiscovery::take_promise(const Progress& learner, int32_t current_epoc
 }
 
 void LeaderDiscovery::take_support(const Progress& learner, const std::optional<LogSummary>& log) {
-  const bool is_empty = is_recovering(learner.server()) && log && log->state != LogSummary::State::intact;
+  const bool is_empty =
+      configs_.is_recovering(learner.server()) && log && log->state != LogSummary::State::intact;
   if (is_empty && first_->contains(learner.link())) quorums_.promise(learner.server(), reported_data(log));
 }
 
@@ -179,10 +180,10 @@ void LeaderDiscovery::take_support(const Progress& learner, const std::optional<
 Support LeaderDiscovery::answered() const {
   const VoterData assumed = assumed_data(epoch_);
   Support support;
-  assumed.add_to(support, own_id_);
+  assumed.add_to(support, own_id_, configs_);
   learners_.for_each([&](const Progress& learner) {
     if (learner.stage() == Progress::Stage::promised && takes_part(learner))
-      assumed.add_to(support, learner.server());
+      assumed.add_to(support, learner.server(), configs_);
   });
   return support;
 }
@@ -200,7 +201,7 @@ void LeaderDiscovery::forget(const Progress& learner) {
   ahead_.erase(learner.link());
   if (!takes_part(learner)) return;
   const ServerId voter = learner.server();
-  if (is_open_ && !is_recovering(voter) && quorums_.has_promise(voter))
+  if (is_open_ && !configs_.is_recovering(voter) && quorums_.has_promise(voter))
     end_.set(Reason::promise_lost, std::to_string(voter.value));
   quorums_.forget(voter);
   inherited_.forget(voter);

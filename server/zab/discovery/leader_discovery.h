@@ -57,7 +57,7 @@ class LeaderDiscovery {
   bool is_open() const { return is_open_; }
   // Discovery has counted this recovering learner, and the promises prove that this server leads.
   bool is_supporter(const Progress& learner) const {
-    return is_recovering(learner.server()) && quorums_.has_promise(learner.server());
+    return configs_.is_recovering(learner.server()) && quorums_.has_promise(learner.server());
   }
   bool is_quorum_synced() const { return quorums_.synced(); }
   // The voters without a link, if a bootstrap has been waiting for them for a while.

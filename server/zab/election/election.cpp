@@ -55,16 +55,33 @@ bool Election::is_too_short(const Vote& vote) const {
   return least != Position{} && vote.position() < comparable(least);
 }
 
+// Rule "mixed files". Three voters grow to five beside a dead server 1, and only server 3 has the old file.
+// Server 5 needs it as one of the previous voters, but gets no vote from a server that does not list it.
+bool Election::needs_other_files(ServerId candidate, Instant now) const {
+  const auto lacks_it = [&](ServerId, const Peer& peer) {
+    return peer.other_files && !peer.other_files->is_voter(candidate) && !peer.is_down;
+  };
+  const std::set<ServerId> unable = peers_.select(lacks_it);
+  // The quorum of a candidate with other files is not this server's.
+  if (unable.empty() || peers_.of(candidate).other_files) return false;
+  std::set<ServerId> electors = responding(now);
+  std::erase_if(electors, [&](ServerId id) {
+    return unable.contains(id) || peers_.of(id).is_down || peers_.of(id).abstains;
+  });
+  electors.insert(self_);
+  return !configs_.may_begin_epoch(peer_logs_.support_of(electors, candidate));
+}
+
 // ZooKeeper's order is the longer log, and then the higher id. For equal logs, this first prefers a candidate
 // that every voter can vote for.
-bool Election::is_better(const Vote& a, const Vote& b) const {
+bool Election::is_better(const Vote& a, const Vote& b, Instant now) const {
   // Voters that have missed a reconfiguration do not know its new voters. One that names such a voter does.
   const auto is_known = [this](ServerId leader) {
     return configs_.committed().is_voter(leader) || peers_.of(leader).is_nominated;
   };
   const auto rank = [&](const Vote& vote) {
     return std::tuple(configs_.may_lead(vote.leader), vote.position(), configs_.has_weight(vote.leader),
-                      is_known(vote.leader), vote.leader);
+                      is_known(vote.leader), !needs_other_files(vote.leader, now), vote.leader);
   };
   return rank(a) > rank(b);
 }
@@ -264,8 +281,12 @@ void Election::take_vote(ServerId from, const Ballot& ballot, Instant now) {
     return;
   }
   if (has_missed_vote || ballot.vote.round < round_) notify(from);
-  // A vote without a candidate still raises the round.
-  const bool is_valid = ballot.vote.leader.value == kNoOpinion || eligibility(ballot, now).is_member();
+  // A vote without a candidate still raises the round. So does one for a server that only the sender counts
+  // as a voter, because its files differ, or because it still counts a former voter.
+  const ServerId named = ballot.vote.leader;
+  const bool has_other_voters = peer.other_files || configs_.committed().is_observer(named);
+  const bool is_valid = named.value == kNoOpinion || eligibility(ballot, now).is_member() ||
+                        (has_other_voters && !configs_.is_voter(named));
   if (!peer.abstains && is_valid && ballot.vote.round >= round_) count(from, ballot, now);
   decide_if_agreed(now);
 }
@@ -278,9 +299,11 @@ void Election::count(ServerId from, const Ballot& ballot, Instant now) {
   const bool is_eligible = eligibility(ballot, now).may_get_vote();
   const Vote ours = counter_vote(theirs);
   if (is_new_round) {
-    cast(is_eligible && is_better(theirs, ours) ? theirs : ours, now);
-  } else if (is_eligible && is_better(theirs, vote_)) {
-    cast(is_better(ours, theirs) ? ours : theirs, now);
+    cast(is_eligible && is_better(theirs, ours, now) ? theirs : ours, now);
+  } else if (is_eligible && is_better(theirs, vote_, now)) {
+    cast(is_better(ours, theirs, now) ? ours : theirs, now);
+  } else if (needs_other_files(vote_.leader, now) && is_better(first_vote(), vote_, now)) {
+    cast(first_vote(), now);  // this server adopted that vote before it knew of the other files
   }
 }
 
@@ -524,8 +547,8 @@ void Election::exclude(const Peer::Exclusion& exclusion, int64_t attempt_ms) {
 // itself to the voters that name nobody, so it does not count them either: there may be no other candidate.
 bool Election::exclude_blocking_candidate(Instant now) {
   constexpr int64_t kSplitVoteMs = 1000;
-  const auto is_no_better = [this](ServerId, const Peer& peer) {
-    if (!peer.vote || is_better(peer.vote->vote, vote_)) return false;
+  const auto is_no_better = [&](ServerId, const Peer& peer) {
+    if (!peer.vote || is_better(peer.vote->vote, vote_, now)) return false;
     return role_ != ElectionRole::supporter || peer.vote->vote.leader.value != kNoOpinion;
   };
   const bool is_blocked = votes() && vote_.leader != self_ && configs_.is_voter(vote_.leader) &&

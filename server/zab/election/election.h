@@ -116,7 +116,8 @@ class Election {
   Vote counter_vote(const Vote& theirs) const;
   bool is_new_voter(ServerId id) const { return configs_.is_voter(id) && !configs_.committed().is_voter(id); }
   bool is_too_short(const Vote& vote) const;
-  bool is_better(const Vote& a, const Vote& b) const;
+  bool needs_other_files(ServerId candidate, Instant now) const;
+  bool is_better(const Vote& a, const Vote& b, Instant now) const;
   void cast(const Vote& chosen, Instant now);
   void notify_voters();
   // Rounds

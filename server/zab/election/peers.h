@@ -70,6 +70,10 @@ struct Peer {
   // --- Its configuration gives this server a vote (RoleCycle). Only a former voter reads this.
   bool has_old_files = false;
 
+  // --- Its configuration, if its files list other voters than this server's (RoleCycle): until its next
+  // notification, or a reconfiguration.
+  std::optional<Membership> other_files;
+
   // --- It has not found this server at this address yet (RoleCycle): until its next notification.
   std::optional<std::string> unverified_address;
   Instant unverified_at;  // when it last said so

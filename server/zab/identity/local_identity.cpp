@@ -130,7 +130,7 @@ void LocalIdentity::distrust_members() {
 
 bool LocalIdentity::admit_learner(ServerId learner, bool has_data) {
   if (bootstrapped_without_.empty()) return true;
-  if (!has_data) admitted_.insert(is_recovering(learner) ? usual_id(learner) : learner);
+  if (!has_data) admitted_.insert(configs_.is_recovering(learner) ? usual_id(learner) : learner);
   return !has_data || admitted_.contains(learner);
 }
 

@@ -138,7 +138,8 @@ std::set<ServerId> Leading::promised_voters() const {
 // and the next attempt would need servers that may never run.
 bool Leading::is_held_back(const Progress& learner) const {
   return learner.stage() == Progress::Stage::promised &&
-         (deferred_.contains(learner.link()) || (awaits_empty_voters_ && !is_recovering(learner.server())));
+         (deferred_.contains(learner.link()) ||
+          (awaits_empty_voters_ && !configs_.is_recovering(learner.server())));
 }
 
 void Leading::synchronize_promised() {
@@ -230,7 +231,8 @@ void Leading::begin_broadcast() {
 // Invariant 3.
 void Leading::admit(Progress& learner) {
   const bool ends_fast_failover = parts_.confirmation.last() && !learner.features().confirmation;
-  if (is_recovering(learner.server()) || ends_fast_failover) return broadcast_->request_admission(learner);
+  if (configs_.is_recovering(learner.server()) || ends_fast_failover)
+    return broadcast_->request_admission(learner);
   activate(learner);
 }
 

@@ -69,7 +69,7 @@ std::string Learners::describe_problem(const Progress& learner) const {
 void Learners::report_loss(const Progress& learner, std::string reason) {
   if (!learner.takes_broadcast() || is_unverified(learner.server())) return;
   // A recovering voter joins as an observer under another id, and disconnects once it has the data.
-  const bool recovers = is_recovering(learner.server());
+  const bool recovers = context_.configs.is_recovering(learner.server());
   if (!learner.is_active() && !(recovers && learner.stage() == Progress::Stage::synced)) {
     if (reason.empty()) reason = "it has reconnected or sent an unexpected packet, or the epoch has ended";
     reason = "its synchronization was aborted: " + reason;

@@ -69,7 +69,8 @@ bool ObserverMaster::accept(Progress& observer, const QuorumPacket& packet) {
 // A recovering server needs a confirmation that only the leader can give.
 bool ObserverMaster::take_observer_info(Progress& observer, const QuorumPacket& packet) {
   const auto request = learners_.read_join(observer, packet);
-  if (!request || request->accepted_epoch > epoch_ || is_recovering(request->server)) return false;
+  if (!request || request->accepted_epoch > epoch_ || context_.configs.is_recovering(request->server))
+    return false;
   if (request->config_version.value > context_.configs.committed().version) return false;
   if (Progress* const older = learners_.of_server(request->server)) learners_.close(*older);
   observer.join(request->server, true, request->features.common_with(context_.features));

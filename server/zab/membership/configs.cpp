@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/zab/packets.h"
+
 namespace paddock::zab {
 
 namespace {
@@ -26,6 +28,10 @@ const Membership& Configs::latest() const {
 bool Configs::is_voter(ServerId id) const {
   return committed_.is_voter(id) || (proposed_ && proposed_->is_voter(id)) || latest().is_voter(id) ||
          is_former_voter(id);
+}
+
+bool Configs::is_recovering(ServerId id) const {
+  return is_recovering_among(id, [this](ServerId each) { return find(each) != nullptr; });
 }
 
 bool Configs::is_former_voter(ServerId id) const {

@@ -76,6 +76,8 @@ class Configs {
   const Member* find(ServerId id) const;
   std::set<ServerId> everyone() const;
   bool is_voter(ServerId id) const;
+  // Whether a learner's id is the second one of a recovering server (packets.h).
+  bool is_recovering(ServerId id) const;
   // A previous voter that now observes. It counts as a voter, because it may have the only complete log.
   bool is_former_voter(ServerId id) const;
   std::set<ServerId> voters_except(ServerId id) const;

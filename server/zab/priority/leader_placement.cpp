@@ -189,7 +189,7 @@ std::optional<LeaderPlacement::Obstacle> LeaderPlacement::ensemble_obstacle(int6
   std::optional<Obstacle> found;
   learners_.for_each([&](const Progress& learner) {
     if (found) return;
-    if (!learner.is_active() || is_recovering(learner.server())) {
+    if (!learner.is_active() || context_.configs.is_recovering(learner.server())) {
       if (awaits_syncs && learner.takes_broadcast()) found = Obstacle{"another server is synchronizing"};
       return;
     }

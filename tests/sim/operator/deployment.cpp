@@ -44,24 +44,24 @@ Deployment::Deployment(Trace& trace, Random seeded, bool serves_etcd, bool chang
   for (const auto& client : clients_) schedule(*client);
 }
 
+void Deployment::add_server(int64_t id) {
+  world.servers.push_back(std::make_unique<Server>(world, ServerId{id}, Random(random.next())));
+  etcd::ServiceOptions options;
+  options.enabled = has_etcd;
+  options.member_changes = has_member_api;
+  options.secure_random = [this](size_t size) {
+    std::string bytes(size, '\0');
+    for (char& byte : bytes) byte = static_cast<char>(random.next());
+    return bytes;
+  };
+  options.client_url = fmt::format("http://server{}:2379", id);
+  ports_[id] = std::make_unique<EtcdPort>(world, *world.servers.back(), options, plans_,
+                                          Random(random.next()), [this, id] { stop_if_removed(id); });
+}
+
 EtcdPort& Deployment::port(int64_t id) {
-  while (std::ssize(ports_) < id) {
-    const ServerId next{std::ssize(ports_) + 1};
-    world.servers.push_back(std::make_unique<Server>(world, next, Random(random.next())));
-    etcd::ServiceOptions options;
-    options.enabled = has_etcd;
-    options.member_changes = has_member_api;
-    options.secure_random = [this](size_t size) {
-      std::string bytes(size, '\0');
-      for (char& byte : bytes) byte = static_cast<char>(random.next());
-      return bytes;
-    };
-    options.client_url = fmt::format("http://server{}:2379", next.value);
-    ports_.push_back(std::make_unique<EtcdPort>(world, *world.servers.back(), options, plans_,
-                                                Random(random.next()),
-                                                [this, next] { stop_if_removed(next.value); }));
-  }
-  return *ports_[static_cast<size_t>(id - 1)];
+  while (!ports_.contains(id) && std::ssize(ports_) < id) add_server(std::ssize(ports_) + 1);
+  return *ports_.at(id);
 }
 
 Deployment::Ids Deployment::shuffled(Ids ids) {
@@ -258,6 +258,17 @@ void Deployment::converge(const Ids& ids) {
            applied == server(ids.front()).replica()->state().last_applied();
   };
   await([&] { return std::ranges::all_of(ids, is_level); }, "the servers do not all serve the same state");
+}
+
+bool Deployment::commits_within(int64_t limit_ms) {
+  const auto writes = [this] {
+    size_t sum = 0;
+    for (const auto& client : clients_) sum += client->writes();
+    return sum;
+  };
+  // The response to each client's previous write may still be on its way.
+  const size_t earlier = writes() + clients_.size();
+  return run_until([&] { return writes() > earlier; }, limit_ms);
 }
 
 void Deployment::await_clients() {

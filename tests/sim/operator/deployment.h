@@ -35,6 +35,8 @@ class Deployment {
   Ids members;                            // the servers that clients use and faults hit
   std::map<int64_t, ServerSetup> setups;  // for each server's next start
 
+  // Only a run with other ids than 1, 2, 3 and so on needs this. Those are added at their first use.
+  void add_server(int64_t id);
   Server& server(int64_t id) { return port(id).server(); }
   EtcdPort& port(int64_t id);
   zab::Engine& engine(int64_t id) { return server(id).replica()->engine(); }
@@ -88,6 +90,8 @@ class Deployment {
   // --- Recovery
   // Returns when all of `ids` serve the same state, and have it on their disks.
   void converge(const Ids& ids);
+  // Whether any server acknowledges a new write.
+  bool commits_within(int64_t limit_ms);
   // Returns when each client has completed a read and a write.
   void await_clients();
   // trouble(), after which all members and clients must recover.
@@ -103,7 +107,7 @@ class Deployment {
   ItemClient::Action draw_action();
 
   etcd::testing::History plans_;
-  std::vector<std::unique_ptr<EtcdPort>> ports_;
+  std::map<int64_t, std::unique_ptr<EtcdPort>> ports_;
   std::vector<std::unique_ptr<ItemClient>> clients_;
   std::deque<ViewChecker> foreign_views_;
   std::deque<ZnodeClient> foreign_clients_;

@@ -15,7 +15,7 @@ struct AnnouncingLeader : LoneEngine {
   static LinkId link(int64_t number) { return LinkId{kFirstLearner.value + static_cast<uint64_t>(number)}; }
   void connect(LinkId on, ServerId server, int32_t protocol = quorum::kProtocolBacked) {
     up(on);
-    say(on, is_recovering(server) ? PacketType::observer_info : PacketType::follower_info, o(0),
+    say(on, server.value <= kRecoveringIds ? PacketType::observer_info : PacketType::follower_info, o(0),
         jute::encoded(quorum::LearnerInfo{server.value, protocol, 0}));
   }
   void report(LinkId on, Zxid position) { say(on, PacketType::ack_epoch, position, jute::encoded(2)); }
