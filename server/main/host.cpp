@@ -32,6 +32,7 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
       store_(store),
       audit_(audit),
       history_(history),
+      disk_progress_(watchdog, history),
       io_threads_(io, settings.io_threads, std::chrono::microseconds(settings.idle_poll_us)),
       zookeeper_(settings.zookeeper, settings.clients, replica.session_host(), random,
                  {io, io_threads_, clock_, tick_due_, [this] { end_client_batch(); },
@@ -93,6 +94,9 @@ void Host::arm_tick() {
       std::chrono::milliseconds(replica::tick_pace_ms(replica.tick_ms, replica.container_check_interval_ms)));
   tick_timer_.async_wait([this](const boost::system::error_code& error) {
     if (error) return;
+    const store::DiskProgress progress = disk_progress_.poll();
+    if (peers_) replica_.engine().disk_progressed(progress, now());
+    admin_.note_disk_progress(progress);
     tick(now());
     if (peers_) {
       peers_->tick();

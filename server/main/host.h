@@ -20,6 +20,7 @@
 
 #include "server/admin/service/admin_service.h"
 #include "server/admin/service/audit_log.h"
+#include "server/admin/service/disk_progress.h"
 #include "server/config/settings/settings.h"
 #include "server/history/history_store.h"
 #include "server/main/disk_reserve.h"
@@ -92,6 +93,7 @@ class Host {
   store::Store& store_;
   AuditLog* const audit_;
   history::HistoryStore* const history_;
+  DiskProgressWatch disk_progress_;
   DiskReserve disk_reserve_{settings_, replica_, store_};
   BatchClock clock_;
   TreeSaver tree_saver_{io_, settings_.store.data_dir, replica_, store_, [this] { step(); }};

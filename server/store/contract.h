@@ -109,6 +109,8 @@ struct HistoryFetched {
 struct SnapshotRead {
   uint64_t id = 0;
   bool close = false;
+  // The image may be one that was opened for an earlier learner, and is older (read_thread.h).
+  bool is_for_learner = false;
 };
 struct SnapshotPiece {
   uint64_t id = 0;
@@ -116,6 +118,12 @@ struct SnapshotPiece {
   Bytes bytes;  // of the stream of 7.2
   bool last = false;
   bool failed = false;  // the checkpoint is damaged: no more pieces follow
+};
+
+// Which work has advanced since the last report, although none of it may be complete.
+struct DiskProgress {
+  bool of_images = false;  // reading them, or writing what they wait for
+  bool of_writes = false;  // of any kind
 };
 
 // --- What a start finds.

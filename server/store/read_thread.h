@@ -5,13 +5,19 @@
 // 1. The log above a snapshot's image stays from before the image is opened until it is closed, or until a
 //    read of the log moves its pin forward.
 // 2. Each read of an open image is answered by one piece, in order. When the store changes its base
-//    (contract.h), images end: reads of them that are not answered yet never are.
+//    (contract.h), images end: reads of them that are not answered yet never are. One that has delivered
+//    nothing is opened again instead.
 // 3. What looks like damage in a log that has been cut meanwhile is read again from the log as it is then.
 // 4. A reader that meets corruption reports it. An image that has delivered nothing then waits for the
-// repair,
-//    any other image fails, and a read of the log finds a hole.
+//    repair, any other image fails, and a read of the log finds a hole.
+// 5. Images take turns with all other reads. One that has begun to deliver never stays silent for long while
+//    the disk responds: it delivers a single byte if its next piece takes longer.
+// 6. A learner's image that is closed before its first piece is prepared further, and the next learner gets
+// it.
+//    Apache ZooKeeper accepts no sign of life before SNAP, so it gives up on a slow disk and tries again.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
@@ -19,6 +25,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <variant>
 
@@ -56,19 +63,28 @@ class ReadThread {
   void stop();
 
  private:
+  using Clock = std::chrono::steady_clock;
+
   struct Opened {
     uint64_t id;
     std::shared_ptr<CheckpointImage> image;
   };
+  struct Turn {
+    uint64_t id;
+  };
   struct DropImages {};
   struct FailWaiting {};
-  using Task = std::variant<HistoryRead, SnapshotRead, Opened, DropImages, FailWaiting>;
+  using Task = std::variant<HistoryRead, SnapshotRead, Opened, Turn, DropImages, FailWaiting>;
 
   struct Image {
     std::shared_ptr<CheckpointImage> image;  // none while it is being opened
     size_t reads = 0;                        // that wait for it
     bool has_begun = false;
     bool ended = false;  // it has failed, or its base is gone: no read is answered any more
+    bool is_for_learner = false;
+    bool has_turn = false;  // in the queue
+    Clock::time_point delivered_at;
+    std::optional<Clock::time_point> unclaimed_until;  // invariant 6
   };
 
   void add(Task task);
@@ -80,7 +96,12 @@ class ReadThread {
   void work(Opened& opened);
   void work(const DropImages&);
   void work(const FailWaiting&);
+  void work(const Turn& turn);
+  void close(uint64_t id);
+  bool claim(uint64_t id);
+  std::optional<Clock::time_point> expire_unclaimed();
   void answer(uint64_t id, Image& image);
+  void deliver(uint64_t id, Image& image, Bytes bytes);
   void open(uint64_t id);
   void fail(uint64_t id, Image& image, const Fault& fault);
 

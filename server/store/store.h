@@ -114,7 +114,7 @@ class Store {
   size_t unwritten_deltas() const;
 
   // Each read gets one event, unless a SnapshotEnd is submitted first. Reads of one snapshot are answered in
-  // order, and show the state at its first read.
+  // order, and show the state at its first read, unless they are for a learner.
   void read_history(const HistoryRead& wanted);
   void read_snapshot(const SnapshotRead& wanted);
   // Decides whether the snapshot that is being received fits the disk, before its last `more_bytes` are

@@ -174,6 +174,13 @@ void Engine::snapshot_piece(const store::SnapshotPiece& piece, Now now) {
               [&] { impl_->with_synchronizer([&](Synchronizer& each) { each.snapshot_piece(piece); }); });
 }
 
+void Engine::disk_progressed(store::DiskProgress progress, Now now) {
+  impl_->step(now, [&] {
+    if (progress.of_images) impl_->with_synchronizer([](Synchronizer& each) { each.snapshots_progressed(); });
+    if (progress.of_writes) impl_->with_learning([](Learning& role) { role.writes_progressed(); });
+  });
+}
+
 // --- Requests
 
 void Engine::propose(Zxid zxid, Bytes txn, LinkId origin) {

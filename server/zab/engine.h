@@ -146,6 +146,9 @@ class Engine {
   void persisted(DiskSeq seq);
   void history_fetched(const store::HistoryFetched& history, Now now);
   void snapshot_piece(const store::SnapshotPiece& piece, Now now);
+  // Call it about once a tick. A synchronization that waits for this progress does not time out (rule "a slow
+  // disk ends no synchronization").
+  void disk_progressed(store::DiskProgress progress, Now now);
 
   // --- Requests. Those that the current role cannot serve are dropped, because StoppedServing follows.
   // `origin` is the link of the learner that has forwarded the request, if any. Requires:

@@ -51,7 +51,9 @@ class Outgoing {
   // --- Reads from the disk
   // Returns the id of a snapshot that is read piece by piece until it is released.
   uint64_t open_snapshot() { return ++last_read_; }
-  void read_snapshot(uint64_t id) { ready_.snapshot_reads.push_back({id, false}); }
+  void read_snapshot(uint64_t id, bool is_for_learner = false) {
+    ready_.snapshot_reads.push_back({id, false, is_for_learner});
+  }
   void release_snapshot(uint64_t id) { ready_.snapshot_reads.push_back({id, true}); }
   // Reads the entries in (after, last], and returns the id of the response. `pin` is 0, or an id from
   // open_snapshot() that keeps these and all later entries until it is released.

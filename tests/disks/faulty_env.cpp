@@ -125,6 +125,7 @@ struct FaultyEnv::Disk {
   bool failed = false;
   bool hides_births = false;
   bool full = false;
+  std::function<void(const std::string&)> on_read;
 
   // Counts one operation on `path`; the fault if it is the one that fails. Requires: mutex held.
   std::optional<Fault> step(const char* what, const std::string& path) {
@@ -212,6 +213,7 @@ class FaultyEnv::OpenFile final : public File {
   }
 
   Result<std::string> read_at(uint64_t offset, size_t count) override {
+    if (disk_->on_read) disk_->on_read(path_);
     std::lock_guard guard(disk_->mutex);
     if (const auto fault = disk_->dead_fault(path_)) return *fault;
     if (offset >= inode_->now.size()) return std::string();
@@ -405,6 +407,10 @@ void FaultyEnv::restore_power() {
 
 void FaultyEnv::hide_births(bool hidden) {
   disk_->hides_births = hidden;
+}
+
+void FaultyEnv::on_read(std::function<void(const std::string&)> hook) {
+  disk_->on_read = std::move(hook);
 }
 
 void FaultyEnv::fill(bool full) {

@@ -78,6 +78,9 @@ class FaultyEnv : public Env {
   void fill(bool full);
   // File::birth() is empty, as on some file systems.
   void hide_births(bool hidden);
+  // `hook` gets the path before each read, on the reader's thread and without the lock. Set it before any
+  // use.
+  void on_read(std::function<void(const std::string&)> hook);
 
   // The disk after a power cut now. Independent of this one.
   std::unique_ptr<FaultyEnv> after_crash(const Fate& fate) const;

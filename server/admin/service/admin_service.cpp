@@ -142,6 +142,10 @@ void AdminService::take(replica::HostWork& work, const zookeeper::Output& output
   impl_->console_sessions.resume();
 }
 
+void AdminService::note_disk_progress(store::DiskProgress progress) {
+  impl_->snapshot.tick(progress.of_images);
+}
+
 void AdminService::note_delta(Zxid applied) {
   impl_->snapshot.note_delta(applied);
 }

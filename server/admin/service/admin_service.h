@@ -53,6 +53,8 @@ class AdminService {
   void take(replica::HostWork& work, const zookeeper::Output& output);
   // A delta with the state up to `applied` is on its way to the checkpoint.
   void note_delta(Zxid applied);
+  // At every tick.
+  void note_disk_progress(store::DiskProgress progress);
 
  private:
   struct Impl;

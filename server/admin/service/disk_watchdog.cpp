@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
@@ -24,22 +25,41 @@ class DiskCalls {
   // Registers a call for its own lifetime.
   class Scope {
    public:
-    Scope(DiskCalls& calls, const std::string& path) : calls_(calls) {
+    Scope(DiskCalls& calls, const std::string& path) : calls_(calls), is_of_table_(path.ends_with(".ldb")) {
       const std::scoped_lock lock(calls_.mutex_);
       calls_.in_flight_.push_back({this, &path, calls_.now_ms_ + kWatchdogStepMs});
     }
     ~Scope() {
       const std::scoped_lock lock(calls_.mutex_);
       std::erase_if(calls_.in_flight_, [this](const Call& call) { return call.scope == this; });
+      ++calls_.counts_.writes;
+      if (is_of_table_) ++calls_.counts_.table_writes;
     }
     Scope(const Scope&) = delete;
     Scope& operator=(const Scope&) = delete;
 
    private:
     DiskCalls& calls_;
+    const bool is_of_table_;
   };
 
   explicit DiskCalls(int64_t limit_ms) : limit_ms_(limit_ms) {}
+
+  template <class Read>
+  auto count_read(const Read& read) {
+    ++reads_begun_;
+    auto result = read();
+    ++reads_;
+    return result;
+  }
+
+  DiskWatchdog::Counts counts() const {
+    const std::scoped_lock lock(mutex_);
+    DiskWatchdog::Counts counts = counts_;
+    counts.reads = reads_;
+    counts.is_reading = reads_begun_ > counts.reads;
+    return counts;
+  }
 
   void step() {
     const std::scoped_lock lock(mutex_);
@@ -61,9 +81,12 @@ class DiskCalls {
   };
 
   const int64_t limit_ms_;
+  std::atomic<uint64_t> reads_begun_ = 0;
+  std::atomic<uint64_t> reads_ = 0;
   mutable std::mutex mutex_;     // guards the members below
   std::vector<Call> in_flight_;  // the oldest first
   int64_t now_ms_ = 0;
+  DiskWatchdog::Counts counts_;  // of the writes
 };
 
 class WatchedFile : public store::File {
@@ -92,10 +115,10 @@ class WatchedFile : public store::File {
     return file_->preallocate(size);
   }
   Result<std::string> read_at(uint64_t offset, size_t count) override {
-    return file_->read_at(offset, count);
+    return calls_.count_read([&] { return file_->read_at(offset, count); });
   }
   Result<std::string> read_past_cache(uint64_t offset, size_t count) override {
-    return file_->read_past_cache(offset, count);
+    return calls_.count_read([&] { return file_->read_past_cache(offset, count); });
   }
   Result<uint64_t> size() override { return file_->size(); }
   Result<std::string> birth() override { return file_->birth(); }
@@ -194,6 +217,10 @@ DiskWatchdog::~DiskWatchdog() {
 
 store::Env& DiskWatchdog::env() {
   return impl_->env;
+}
+
+DiskWatchdog::Counts DiskWatchdog::counts() const {
+  return impl_->calls.counts();
 }
 
 DiskWatchdog::Wait DiskWatchdog::longest_wait() const {

@@ -23,6 +23,14 @@ class DiskWatchdog {
     std::string path;
   };
 
+  // The calls that have finished since the start.
+  struct Counts {
+    uint64_t reads = 0;
+    uint64_t writes = 0;        // with syncs, and changes of directories
+    uint64_t table_writes = 0;  // those of the checkpoint's tables
+    bool is_reading = false;
+  };
+
   // `disk` must outlive it. A call that has waited for `limit_ms` is hung.
   DiskWatchdog(store::Env& disk, int64_t limit_ms);
   ~DiskWatchdog();
@@ -31,6 +39,7 @@ class DiskWatchdog {
 
   store::Env& env();
   Wait longest_wait() const;
+  Counts counts() const;
 
  private:
   struct Impl;

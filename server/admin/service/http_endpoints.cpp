@@ -77,6 +77,13 @@ http::AnswerMaker too_soon(const std::string& command, int64_t wait_ms) {
   };
 }
 
+// With Retry-After, the shell waits however long the other one takes.
+http::Response snapshot_in_progress() {
+  http::Response response = admin::command_fault("snapshot", "another snapshot is in progress", 429);
+  response.headers = {{"Retry-After", "1"}};
+  return response;
+}
+
 int64_t time_to_wait_ms(const std::optional<Instant>& last, int64_t pause_ms) {
   return last ? last->plus_ms(pause_ms).ms() - now().monotonic.ms() : 0;
 }
@@ -142,6 +149,8 @@ void HttpEndpoints::route(http::Request request, http::Reply reply, bool is_admi
   if (request.method != "GET" && request.method != "HEAD" && request.method != "POST")
     return reply([method = request.method] { return wrong_method(method); });
   if (is_admin_port && console_ && Console::takes(request)) return console_->answer(request, reply);
+  // The first byte follows a pass over the whole checkpoint. LiveSnapshot has the timeout.
+  if (is_admin_port && commands_.command_in(request) == "snapshot") request.hold(nullptr);
   boost::asio::post(io_, [this, request = std::move(request), reply = std::move(reply), is_admin_port] {
     execute(request, reply, is_admin_port);
   });
@@ -205,12 +214,9 @@ void HttpEndpoints::take_snapshot(const http::Request& request, const http::Repl
   // Such a client sends `backup_done` if and when it has stored the snapshot as a backup.
   const bool is_confirmed = request.target.parameter("confirm") == "true";
   const auto on_opened = [this, reply, is_streamed, is_confirmed,
-                          caller](std::optional<LiveSnapshot::Opened> opened) {
-    if (!opened) {
-      return reply([] {
-        return admin::command_fault("snapshot", "This server is replacing its tree; try again later", 500);
-      });
-    }
+                          caller](Result<LiveSnapshot::Opened> opened) {
+    if (!opened)
+      return reply([why = opened.fault().message] { return admin::command_fault("snapshot", why, 500); });
     if (!is_confirmed) opened->pieces = recording_backup(std::move(opened->pieces));
     if (is_streamed) {
       logging::info("snapshot_download", {{"address", logging::word(caller.address)},
@@ -229,7 +235,7 @@ void HttpEndpoints::take_snapshot(const http::Request& request, const http::Repl
     });
   };
   const bool begun = backends_.snapshot.begin(on_opened);
-  if (!begun) return reply(status_only("snapshot", 429));
+  if (!begun) return reply(snapshot_in_progress);
   last_snapshot_ = now().monotonic;
 }
 

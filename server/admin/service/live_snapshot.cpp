@@ -12,7 +12,7 @@ constexpr uint64_t kOwnReads = uint64_t{1} << 63;
 constexpr std::chrono::milliseconds kSnapshotPollInterval{1};
 // Long enough for an election or a lagging follower, and well below the timeouts of HTTP clients.
 constexpr std::chrono::seconds kRoundTimeout{10};
-constexpr std::chrono::seconds kReadPatience{120};  // longer than a reader has to take a piece
+constexpr std::chrono::seconds kSnapshotStallTimeout{30};
 
 }  // namespace
 
@@ -42,8 +42,7 @@ LiveSnapshot::LiveSnapshot(boost::asio::io_context& io, replica::Replica& replic
 
 bool LiveSnapshot::begin(OnOpened on_opened) {
   const auto now = std::chrono::steady_clock::now();
-  if (run_ && now < run_->read_at + kReadPatience) return false;
-  if (run_) end(run_->id);  // its state was replaced, and its reads are never answered
+  if (run_) return false;
   run_.emplace(Run{++last_id_, std::move(on_opened), now});
   if (replica::SessionHost& host = replica_.session_host(); host.server().has_leader) {
     run_->round = host.start_read_round();
@@ -58,11 +57,11 @@ void LiveSnapshot::await_round() {
   const bool is_confirmed = run_->round && replica_.last_read_round() >= *run_->round;
   const bool has_tree = !replica_.is_replacing_state() && !replica_.session_host().server().is_restoring;
   const bool is_ready = has_tree && (is_confirmed || !run_->round);
-  if (!is_ready && now < run_->read_at + kRoundTimeout) return continue_later(&LiveSnapshot::await_round);
-  if (!has_tree) {
-    run_->on_opened(std::nullopt);
-    return run_.reset();
-  }
+  if (!is_ready && now < run_->progressed_at + kRoundTimeout)
+    return continue_later(&LiveSnapshot::await_round);
+  if (!has_tree) return fail({"This server is replacing its tree; try again later"});
+  run_->has_ended_round = true;
+  run_->progressed_at = now;
   run_->wanted = replica_.state().last_applied();
   run_->may_be_stale = !is_confirmed;
   reach_checkpoint();
@@ -85,8 +84,6 @@ bool LiveSnapshot::is_reached() const {
 
 void LiveSnapshot::reach_checkpoint() {
   if (is_reached()) return read_on();
-  if (replica_.is_state_corrupt() && std::chrono::steady_clock::now() > run_->read_at + kReadPatience)
-    return end(run_->id);
   // Each delta costs several syncs, so one that covers the wanted zxid is enough.
   if (last_delta_ < run_->wanted) replica_.cut_delta();
   step_();
@@ -94,7 +91,7 @@ void LiveSnapshot::reach_checkpoint() {
 }
 
 void LiveSnapshot::read_on() {
-  run_->read_at = std::chrono::steady_clock::now();
+  run_->is_reading = true;
   if (!run_->is_read) store_.read_snapshot({run_->id});
 }
 
@@ -102,12 +99,7 @@ bool LiveSnapshot::take(const store::SnapshotPiece& piece) {
   if (piece.id < kOwnReads) return false;
   if (!run_ || run_->id != piece.id) return true;
   if (piece.failed) {
-    if (run_->waiting) std::exchange(run_->waiting, nullptr)({"", true, true});
-    if (run_->on_opened) {
-      const auto broken = [](const std::function<void(http::Chunk)>& deliver) { deliver({"", true, true}); };
-      std::exchange(run_->on_opened, nullptr)(Opened{piece.zxid, broken});
-    }
-    end(piece.id);
+    fail({"The checkpoint is corrupt and is not repaired yet; see `paddock health`, or use another server"});
     return true;
   }
   run_->is_read = piece.last;
@@ -130,6 +122,25 @@ void LiveSnapshot::give(uint64_t id, std::function<void(http::Chunk)> deliver) {
   if (run_->ready) return deliver(*std::exchange(run_->ready, std::nullopt));
   run_->waiting = std::move(deliver);
   read_on();
+}
+
+void LiveSnapshot::tick(bool has_progressed) {
+  if (!run_ || !run_->on_opened || !run_->has_ended_round) return;
+  const auto now = std::chrono::steady_clock::now();
+  // Reads and writes for other work do not bring a corrupt tree into the checkpoint.
+  const bool awaits_tree = replica_.is_state_corrupt() && !run_->is_reading;
+  if (has_progressed && !awaits_tree) run_->progressed_at = now;
+  if (now < run_->progressed_at + kSnapshotStallTimeout) return;
+  if (awaits_tree) return fail({"This server is repairing its tree; try again later, or use another server"});
+  fail(make_fault(
+      "The disk of dataDir has made no progress for {} s; see `paddock health`, or use another server",
+      kSnapshotStallTimeout.count()));
+}
+
+void LiveSnapshot::fail(Fault fault) {
+  if (run_->waiting) run_->waiting({"", true, true});
+  if (run_->on_opened) run_->on_opened(std::move(fault));
+  end(run_->id);
 }
 
 void LiveSnapshot::end(uint64_t id) {

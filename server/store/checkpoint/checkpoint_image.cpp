@@ -9,6 +9,8 @@
 namespace paddock::store {
 namespace {
 
+constexpr size_t kImageStepBytes = 32 << 10;
+
 // The entry belongs to the state, and is of this kind.
 bool is_live(const TableScan::Entry& entry, char kind) {
   return entry.is_newest && entry.has_value() && entry.key.starts_with(kind);
@@ -30,30 +32,31 @@ Fault CheckpointImage::malformed(std::string_view key) const {
   return make_fault(FaultKind::corrupt, "{}: the checkpoint's entry '{}' is malformed", directory_, key);
 }
 
-Result<Bytes> CheckpointImage::next() {
-  if (!nodes_) {
-    if (Status done = write_head(); !done.ok()) return done.fault();
-  }
-  if (!written_ && ready_.size() < kPieceBytes) {
-    if (Status done = write_nodes(); !done.ok()) return done.fault();
-  }
-  Bytes piece(ready_.substr(0, kPieceBytes));
+Status CheckpointImage::advance() {
+  return nodes_ ? write_nodes() : verify_some();
+}
+
+Bytes CheckpointImage::take(size_t bytes) {
+  Bytes piece(ready_.substr(0, bytes));
   ready_.erase(0, piece.size());
   return piece;
 }
 
-Status CheckpointImage::write_head() {
-  std::vector<quorum::SessionTimeout> sessions;
-  Status verified = verify_tables(env_, directory_, tables_, [&](const TableScan::Entry& entry) {
+Status CheckpointImage::verify_some() {
+  const auto collect = [this](const TableScan::Entry& entry) {
     if (entry.key.starts_with(znode::kSessionKey)) {
-      sessions.push_back({jute::load_long(entry.key.data() + 1), jute::load_int(entry.value.data())});
+      sessions_.push_back({jute::load_long(entry.key.data() + 1), jute::load_int(entry.value.data())});
     } else if (const auto node = znode::read_node_entry(entry.value); node && !node->acl.empty()) {
       acl_ids_.try_emplace(std::string(node->acl), static_cast<int64_t>(acl_ids_.size()) + 1);
     }
-  });
-  if (!verified.ok()) return verified;
-  writer_.session_count(sessions.size());
-  for (const quorum::SessionTimeout& session : sessions) writer_.session(session);
+  };
+  if (!verifier_) verifier_ = std::make_unique<TableVerifier>(env_, directory_, tables_, collect);
+  const Result<bool> verified = verifier_->advance(kImageStepBytes);
+  if (!verified.ok()) return verified.fault();
+  if (!*verified) return ok_status();
+  verifier_.reset();
+  writer_.session_count(sessions_.size());
+  for (const quorum::SessionTimeout& session : std::exchange(sessions_, {})) writer_.session(session);
   write_acls();
   nodes_ = std::make_unique<TableScan>(env_, tables_);
   return ok_status();
@@ -70,14 +73,17 @@ void CheckpointImage::write_acls() {
 }
 
 Status CheckpointImage::write_nodes() {
+  size_t read_bytes = 0;
   while (const TableScan::Entry* const entry = nodes_->next()) {
-    if (!is_live(*entry, znode::kNodeKey)) continue;
-    const auto node = znode::read_node_entry(entry->value);
-    if (!node) return malformed(entry->key);
-    const auto acl = acl_ids_.find(std::string(node->acl));
-    const int64_t acl_id = acl == acl_ids_.end() ? client::kOpenAclId : acl->second;
-    writer_.node({entry->key.substr(1), node->data, acl_id, node->stat});
-    if (ready_.size() >= kPieceBytes) return ok_status();
+    if (is_live(*entry, znode::kNodeKey)) {
+      const auto node = znode::read_node_entry(entry->value);
+      if (!node) return malformed(entry->key);
+      const auto acl = acl_ids_.find(std::string(node->acl));
+      const int64_t acl_id = acl == acl_ids_.end() ? client::kOpenAclId : acl->second;
+      writer_.node({entry->key.substr(1), node->data, acl_id, node->stat});
+    }
+    read_bytes += entry->bytes();
+    if (read_bytes >= kImageStepBytes) return ok_status();
   }
   if (!nodes_->status().ok()) return nodes_->status();
   writer_.end_of_nodes();

@@ -6,6 +6,10 @@
 // The stream begins with the sessions and the table of ACL lists, which the checkpoint does not have. A first
 // pass over the entries therefore collects the sessions and numbers the lists. It also verifies the digest,
 // so no byte of a wrong state leaves the server.
+//
+// Both passes read in short steps. After a mass deletion, the second one can skip obsolete entries for
+// minutes without any output, and the stream has no filler. The image therefore holds some bytes back, with
+// which its owner can show the receiver that the stream is alive.
 #pragma once
 
 #include <functional>
@@ -23,6 +27,7 @@ namespace paddock::store {
 
 class Env;
 class TableScan;
+class TableVerifier;
 struct Table;
 
 class CheckpointImage {
@@ -37,15 +42,23 @@ class CheckpointImage {
   CheckpointImage& operator=(const CheckpointImage&) = delete;
 
   Zxid zxid() const { return zxid_; }
-  // The next at most kPieceBytes; empty after the last. A fault is an I/O error or corruption.
-  Result<Bytes> next();
-  // Passes a fault of next() to the checkpoint. True if that will be repaired.
+  // Reads about one block of the tables. A fault is an I/O error or corruption. Requires: !has_piece().
+  Status advance();
+  bool has_piece() const { return written_ || ready_.size() >= kPieceBytes + kHeldBackBytes; }
+  // The next kPieceBytes, or the rest; empty after the last. Requires: has_piece().
+  Bytes take_piece() { return take(kPieceBytes); }
+  // The next byte; empty if all that was read has been taken.
+  Bytes take_byte() { return take(1); }
+  // Passes a fault of advance() to the checkpoint. True if that will be repaired.
   bool report(const Fault& fault) const { return report_(fault); }
   // All has been given out.
   bool at_end() const { return written_ && ready_.empty(); }
 
  private:
-  Status write_head();
+  static constexpr size_t kHeldBackBytes = 64 << 10;  // at four a second, they last for four hours
+
+  Bytes take(size_t bytes);
+  Status verify_some();
   void write_acls();
   Status write_nodes();
   Fault malformed(std::string_view key) const;
@@ -57,6 +70,8 @@ class CheckpointImage {
   const Zxid zxid_;
   const std::function<bool(const Fault&)> report_;
 
+  std::unique_ptr<TableVerifier> verifier_;           // during the first pass
+  std::vector<quorum::SessionTimeout> sessions_;      // likewise
   std::unique_ptr<TableScan> nodes_;                  // none before the head is written
   std::unordered_map<std::string, int64_t> acl_ids_;  // by the encoded list
   std::string ready_;

@@ -1,5 +1,7 @@
 #include "server/store/checkpoint/mark.h"
 
+#include <utility>
+
 #include "protocol/jute/codec.h"
 #include "server/store/little_endian.h"
 #include "znode/digests/digest.h"
@@ -59,27 +61,36 @@ Result<Mark> decode_mark(const std::string& directory, std::string_view bytes) {
   return mark;
 }
 
-Status verify_tables(Env& env, const std::string& directory, const Tables& tables,
-                     const std::function<void(const TableScan::Entry&)>& visit) {
-  std::string mark_bytes;
-  znode::StateChecksum sums;
-  TableScan scan(env, tables);
-  while (const TableScan::Entry* const entry = scan.next()) {
-    if (!entry->is_newest || !entry->has_value()) continue;
-    if (entry->key == kMarkKey) {
-      mark_bytes = entry->value;
-    } else if (!add_to_checksum(*entry, sums)) {
-      return make_fault(FaultKind::corrupt, "{}: an entry is malformed", tables[entry->table]->path);
-    } else if (visit) {
-      visit(*entry);
+TableVerifier::TableVerifier(Env& env, std::string directory, const Tables& tables, Visit visit)
+    : directory_(std::move(directory)), tables_(tables), visit_(std::move(visit)), scan_(env, tables) {}
+
+Result<bool> TableVerifier::advance(size_t bytes) {
+  size_t read_bytes = 0;
+  while (const TableScan::Entry* const entry = scan_.next()) {
+    if (entry->is_newest && entry->has_value()) {
+      if (entry->key == kMarkKey) {
+        mark_bytes_ = entry->value;
+      } else if (!add_to_checksum(*entry, sums_)) {
+        return make_fault(FaultKind::corrupt, "{}: an entry is malformed", tables_[entry->table]->path);
+      } else if (visit_) {
+        visit_(*entry);
+      }
     }
+    read_bytes += entry->bytes();
+    if (read_bytes >= bytes) return false;
   }
-  if (!scan.status().ok()) return scan.status();
-  const auto mark = decode_mark(directory, mark_bytes);
+  if (!scan_.status().ok()) return scan_.status().fault();
+  const auto mark = decode_mark(directory_, mark_bytes_);
   if (!mark.ok()) return mark.fault();
-  if (sums == mark->checksum) return ok_status();
-  return make_fault(FaultKind::corrupt, "{}: the data does not match its digest at zxid 0x{:x}", directory,
+  if (sums_ == mark->checksum) return true;
+  return make_fault(FaultKind::corrupt, "{}: the data does not match its digest at zxid 0x{:x}", directory_,
                     mark->applied.value);
+}
+
+Status verify_tables(Env& env, const std::string& directory, const Tables& tables,
+                     const TableVerifier::Visit& visit) {
+  const Result<bool> verified = TableVerifier(env, directory, tables, visit).advance(SIZE_MAX);
+  return verified.ok() ? ok_status() : verified.fault();
 }
 
 }  // namespace paddock::store

@@ -26,9 +26,29 @@ std::string encode_mark(const Mark& mark);
 // `directory` is for the fault's message.
 Result<Mark> decode_mark(const std::string& directory, std::string_view bytes);
 
-// Reads every block of `tables`, recomputes the checksums of the state that they hold, and compares these
-// with the newest mark. `visit`, if set, receives each well-formed node and session of that state.
+// Reads every block of some tables, recomputes the checksums of the state that they hold, and compares these
+// with the newest mark. It may pause between entries. One thread uses it, and the tables must outlive it.
+class TableVerifier {
+ public:
+  using Visit = std::function<void(const TableScan::Entry&)>;
+
+  // `visit`, if set, receives each well-formed node and session of that state.
+  TableVerifier(Env& env, std::string directory, const Tables& tables, Visit visit);
+
+  // Reads entries of about `bytes` in all. True: the tables are verified. That and a fault end its use.
+  Result<bool> advance(size_t bytes);
+
+ private:
+  const std::string directory_;
+  const Tables& tables_;
+  const Visit visit_;
+  TableScan scan_;
+  std::string mark_bytes_;
+  znode::StateChecksum sums_;
+};
+
+// The same without a pause.
 Status verify_tables(Env& env, const std::string& directory, const Tables& tables,
-                     const std::function<void(const TableScan::Entry&)>& visit = {});
+                     const TableVerifier::Visit& visit = {});
 
 }  // namespace paddock::store

@@ -17,7 +17,8 @@ constexpr uint32_t kSnapshotVersion = 1;
 constexpr size_t kHeaderBytes = 32;
 constexpr size_t kSnapshotBlockBytes = 1 << 20;
 // So that finish() does not wait for the whole file at once.
-constexpr uint64_t kSyncEvery = 32 << 20;
+// On a slow disk, each finished sync shows the leader that this learner advances.
+constexpr uint64_t kSyncEvery = 4 << 20;
 
 uint64_t hash_of(uint64_t chain, std::string_view bytes) {
   std::string hashed;

@@ -56,7 +56,15 @@ void Learning::tick() {
 }
 
 Instant Learning::silence_deadline() const {
-  return detector_.heard_at().plus_ms(is_synced() ? context_.limits.sync_ms : context_.limits.init_ms);
+  return std::max(detector_.heard_at(), stream_written_at_)
+      .plus_ms(is_synced() ? context_.limits.sync_ms : context_.limits.init_ms);
+}
+
+// While its disk is behind, this server neither reads from the leader nor acknowledges NEWLEADER.
+void Learning::writes_progressed() {
+  if (end_.is_set() || stage_ != Stage::syncing || log_.disk.durable() == log_.disk.submitted()) return;
+  stream_written_at_ = context_.now;
+  if (link_.features().is_paddock) link_.send(encode_packet(PacketType::ack, Zxid{}));
 }
 
 void Learning::check_failure_detector() {

@@ -61,6 +61,7 @@ class Learning {
   void link_silent(LinkId link, int64_t silent_ms);
   void receive(LinkId link, const QuorumPacket& packet);
   void receive_snapshot(LinkId link, Bytes piece, bool last);
+  void writes_progressed();
   void take_notification(ServerId from, const quorum::Notification& message);
   void reject_learner(LinkId link, std::string reason);
   void deliver(const EpochPromise& promise);
@@ -140,6 +141,7 @@ class Learning {
 
   SendTimes answers_;                    // the ACK of NEWLEADER, and then the responses to PINGs
   std::optional<Instant> confirmed_at_;  // see quorum_confirmation.h
+  Instant stream_written_at_;            // when the disk last advanced with the synchronization's stream
   Instant next_heartbeat_;               // a timer from LEADERINFO on, while the leader is silent
   // In awaiting_quorum, until an Apache leader commits the empty multi. Each link has another.
   std::optional<int32_t> confirming_cxid_;

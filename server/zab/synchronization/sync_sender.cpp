@@ -108,7 +108,7 @@ void SyncSender::begin_next_round() {
 
 void SyncSender::read_snapshot() {
   waits_for_disk_ = true;
-  out_.read_snapshot(pin_);
+  out_.read_snapshot(pin_, true);
 }
 
 SyncSender::Outcome SyncSender::take_snapshot(const store::SnapshotPiece& piece) {

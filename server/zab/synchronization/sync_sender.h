@@ -47,7 +47,10 @@ class SyncSender {
 
   bool sends_snapshot() const { return plan_.kind == SyncKind::snap; }
   bool awaits_log(uint64_t id) const { return waits_for_disk_ && step_ == Step::disk && id == log_read_; }
-  bool awaits_snapshot(uint64_t id) const { return waits_for_disk_ && step_ == Step::snapshot && id == pin_; }
+  bool awaits_snapshot(uint64_t id) const { return awaits_snapshot() && id == pin_; }
+  bool awaits_snapshot() const { return waits_for_disk_ && step_ == Step::snapshot; }
+  // DIFF, TRUNC or SNAP has been sent.
+  bool is_opened() const { return is_opened_; }
   // The end of the learner's log once it has received what was sent.
   Zxid sent() const { return sent_; }
 

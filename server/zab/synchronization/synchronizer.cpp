@@ -67,6 +67,16 @@ void Synchronizer::snapshot_piece(const store::SnapshotPiece& piece) {
   proceed(*learner, learner->sync()->take_snapshot(piece));
 }
 
+void Synchronizer::snapshots_progressed() {
+  parts_.learners.for_each([this](Progress& learner) {
+    if (learner.sync() == nullptr || !learner.sync()->awaits_snapshot()) return;
+    proceed(learner, SyncSender::Outcome::running);
+    // Apache ZooKeeper exits on a PING before SNAP, and after SNAP any learner would take it for data.
+    if (learner.features().is_paddock && !learner.sync()->is_opened())
+      parts_.learners.send(learner, encode_packet(PacketType::ping, parts_.memory.last_committed()));
+  });
+}
+
 void Synchronizer::proceed(Progress& learner, SyncSender::Outcome outcome) {
   last_progress_ = parts_.context.now;
   conclude(learner, outcome);

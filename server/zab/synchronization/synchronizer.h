@@ -39,6 +39,8 @@ class Synchronizer {
   void link_drained(LinkId link);
   void history_fetched(const store::HistoryFetched& history);
   void snapshot_piece(const store::SnapshotPiece& piece);
+  // See Engine::disk_progressed().
+  void snapshots_progressed();
 
   // When a stream last continued. Its start does not count, because a learner can reconnect without end.
   Instant last_progress() const { return last_progress_; }

@@ -101,7 +101,10 @@ struct CheckpointedTree {
 
 znode::StateChecksum checksum_of_image(CheckpointImage& image) {
   std::string stream;
-  while (!image.at_end()) stream += image.next()->view();
+  while (!image.at_end()) {
+    while (!image.has_piece()) REQUIRE(image.advance().ok());
+    stream += image.take_piece().view();
+  }
   znode::State state({});
   StateFromStream::load(state, stream, image.zxid());
   return state.checksum();

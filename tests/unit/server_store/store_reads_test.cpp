@@ -1,4 +1,8 @@
 // Reading old history and snapshots from a store that goes on.
+#include <pthread.h>
+
+#include <array>
+#include <atomic>
 #include <catch2/catch.hpp>
 #include <thread>
 
@@ -151,6 +155,81 @@ TEST_CASE("a snapshot is the checkpoint at its first read, whatever is written m
   snapshot.stream.insert(0, first->bytes.view());
   check_is_stream_of(snapshot, 3000);
   check_is_stream_of(read_whole(driver, 2), 3100);
+}
+
+// A store of 3000 transactions, each read of whose tables can take longer than an image's turn.
+struct SlowTables {
+  SlowTables() {
+    env.on_read([this](const std::string& path) {
+      if (!is_slow || !path.ends_with(".ldb") || !is_read_thread()) return;
+      ++reads;
+      std::this_thread::sleep_for(std::chrono::milliseconds(60));
+    });
+    expect_open(driver);
+    run_until_checkpoint_reaches(driver, 3000);
+  }
+  ~SlowTables() { is_slow = false; }
+
+  static bool is_read_thread() {
+    std::array<char, 16> name{};
+    ::pthread_getname_np(::pthread_self(), name.data(), name.size());
+    return std::string_view(name.data()) == "paddock-read";
+  }
+  void begin_slowly(const SnapshotRead& read) {
+    is_slow = true;
+    driver.store().read_snapshot(read);
+    while (reads == 0) std::this_thread::yield();
+  }
+
+  std::atomic<bool> is_slow = false;
+  std::atomic<int> reads = 0;
+  FaultyEnv env;
+  StoreDriver driver{env, read_options()};
+};
+
+TEST_CASE("the first pass of an image does not keep other readers waiting") {
+  SlowTables slow;
+  slow.begin_slowly({.id = 1});
+  CHECK(slow.driver.read_history({.id = 2, .after = Zxid{2999}, .last = Zxid{3000}}));
+  slow.is_slow = false;
+  slow.driver.store().read_snapshot({.id = 1, .close = true});
+  check_is_stream_of(read_whole(slow.driver, 3), 3000);
+}
+
+TEST_CASE("an image that has begun gives single bytes while its next piece is slow") {
+  SlowTables slow;
+  run_until_checkpoint_reaches(slow.driver, 5000);
+  std::string begun(slow.driver.read_snapshot(1).value().bytes.view());
+  slow.is_slow = true;
+  const SnapshotPiece filler = slow.driver.read_snapshot(1).value();
+  CHECK(filler.bytes.size() == 1);
+  slow.is_slow = false;
+  Snapshot snapshot = read_whole(slow.driver, 1);
+  snapshot.stream.insert(0, begun + std::string(filler.bytes.view()));
+  check_is_stream_of(snapshot, 5000);
+}
+
+TEST_CASE("the next learner gets the image that one has given up on, and a backup does not") {
+  SlowTables slow;
+  StoreDriver& driver = slow.driver;
+  slow.begin_slowly({.id = 1, .is_for_learner = true});
+  driver.store().read_snapshot({.id = 1, .close = true});
+  REQUIRE(driver.read_history({.id = 9, .after = Zxid{2999}, .last = Zxid{3000}}));  // it follows the close
+  slow.is_slow = false;
+  for (const int64_t last : {3040, 3080, 3120}) run_until_checkpoint_reaches(driver, last);
+  check_is_stream_of(read_whole(driver, 2), 3120);
+
+  const auto first_piece = [&](uint64_t id) {
+    driver.store().read_snapshot({.id = id, .is_for_learner = true});
+    return driver.next_piece().value();
+  };
+  const SnapshotPiece first = first_piece(3);
+  Snapshot claimed = read_whole(driver, 3);
+  claimed.stream.insert(0, first.bytes.view());
+  check_is_stream_of(claimed, 3000);
+  CHECK(driver.read_history({.id = 9, .after = Zxid{3000}, .last = Zxid{3120}})->complete);
+  driver.store().read_snapshot({.id = 3, .close = true});
+  CHECK(first_piece(4).zxid == Zxid{3120});
 }
 
 TEST_CASE("the log above an image is kept until it is closed") {

@@ -485,6 +485,52 @@ TEST_CASE("an image is sent at the pace of its link") {
   }
 }
 
+TEST_CASE("a learner waits for its image as long as the leader's disk makes progress") {
+  const bool is_paddock = GENERATE(true, false);
+  const bool has_quorum = GENERATE(true, false);
+  CAPTURE(is_paddock, has_quorum);
+  Leader leader;
+  const LinkId link = Leader::link(1, 1);
+  has_quorum ? leader.serve() : leader.lead();
+  is_paddock ? leader.introduce_ours(link, 1) : leader.info(link, 1, 2);
+  leader.persist();
+  leader.promise(link, Zxid::of(1, 5), has_quorum ? -1 : 1);
+  leader.persist();
+  if (!leader.history_reads().empty()) {
+    leader->history_fetched({leader.history_reads().back().id, false, false, {}}, leader.now());
+    leader.look();
+  }
+  leader.sent(link);
+  REQUIRE_FALSE(leader.snapshot_reads().empty());
+  REQUIRE(leader.snapshot_reads().back().is_for_learner);
+  const auto pass_two_init_limits = [&](store::DiskProgress progress) {
+    for (int tick = 0; tick < 2 * leader.options.init_limit_ticks; ++tick) {
+      leader.pass(leader.options.tick_ms);
+      if (has_quorum) leader.ack(Leader::link(2), Zxid{});
+      leader->disk_progressed(progress, leader.now());
+      leader.look();
+    }
+  };
+
+  pass_two_init_limits({.of_images = true});
+  CHECK_FALSE(leader.closed(link));
+  CHECK(leader.sent(link).starts_with(" PING") == is_paddock);
+  leader->snapshot_piece({leader.snapshot_reads().back().id, o(2), Bytes("x"), false}, leader.now());
+  pass_two_init_limits({.of_images = true});
+  CHECK_FALSE(leader.closed(link));
+  CHECK(leader.sent(link) == " SNAP2.2");
+  SECTION("and no longer") {
+    pass_two_init_limits({.of_writes = true});
+    CHECK(leader.closed(link));
+  }
+  SECTION("but not if it does not read") {
+    leader->snapshot_piece({leader.snapshot_reads().back().id, o(2), Bytes(std::string(1 << 20, 'x')), false},
+                           leader.now());
+    pass_two_init_limits({.of_images = true});
+    CHECK(leader.closed(link));
+  }
+}
+
 TEST_CASE("observers get no more snapshots at a time than may be, voters do") {
   Leader leader;
   leader.options.snapshot_syncs = 1;

@@ -213,6 +213,36 @@ TEST_CASE("a TRUNC to where this log cannot end is refused, and a snapshot asked
   CHECK(learner->status().role() == Role::looking);
 }
 
+TEST_CASE("a learner whose disk is slowly storing the stream keeps its link, and tells a Paddock leader") {
+  const bool is_paddock = GENERATE(true, false);
+  Learner learner;
+  learner.connect();
+  learner.say(PacketType::leader_info, e(0), std::string_view(is_paddock ? "\0\1\0\1" : "\0\1\0\0", 4));
+  learner.persist();
+  learner.say(PacketType::snap, e(5));
+  learner.say_piece(learner.link(), "one", false);
+  learner.forget();
+  const auto pass_two_init_limits = [&](store::DiskProgress progress) {
+    for (int tick = 0; tick < 2 * learner.options.init_limit_ticks; ++tick) {
+      learner.pass(learner.options.tick_ms);
+      learner->disk_progressed(progress, learner.now());
+      learner.look();
+    }
+  };
+
+  pass_two_init_limits({.of_writes = true});
+  CHECK(learner->status().role() == Role::following);
+  CHECK(learner.sent(learner.link()).starts_with(" ACK0.0") == is_paddock);
+  SECTION("until the disk stops") {
+    pass_two_init_limits({.of_images = true});
+  }
+  SECTION("until the stream is stored") {
+    learner.persist();
+    pass_two_init_limits({.of_writes = true});
+  }
+  CHECK(learner->status().role() == Role::looking);
+}
+
 TEST_CASE("a snapshot is staged until NEWLEADER on the disk, and until UPTODATE in the tree") {
   Learner learner;
   learner.join();

@@ -17,6 +17,8 @@ namespace {
 constexpr std::string_view kAdminPortAdvice = "; check that --admin names admin.serverPort, usually 8080";
 constexpr std::string_view kDigestAuthorization = "digest ";
 constexpr std::chrono::seconds kAnswerPatience{60};
+constexpr std::chrono::seconds kSnapshotProbeInterval{15};
+constexpr std::chrono::milliseconds kInterruptPoll{100};
 // A large tree takes a while, and until it is there the ensemble serves nobody: to give up would change
 // nothing.
 constexpr std::chrono::hours kRestorePatience{24};
@@ -27,6 +29,19 @@ constexpr std::chrono::milliseconds kLeastRetryDelay{100};
 constexpr std::chrono::milliseconds kMostRetryDelay{30'000};
 constexpr std::chrono::seconds kMostRetryAfter{30 * 24 * 3600};
 constexpr std::chrono::seconds kSilentWait{5};  // a cron job should not send mail about less
+
+// {"command":"snapshot","error":"..."}; empty if the body has no such text.
+std::string error_in(const std::string& body) {
+  const Json answer = Json::parse(body, nullptr, false);
+  const bool has_text = answer.is_object() && answer.contains("error") && answer["error"].is_string();
+  return has_text ? answer["error"].get<std::string>() : "";
+}
+
+// The body may be a proxy's, so it is cut short and ends before any control character.
+std::string first_line_of(std::string_view body) {
+  body = body.substr(0, 200);
+  return {body.begin(), std::ranges::find_if(body, [](unsigned char each) { return each < ' '; })};
+}
 
 }  // namespace
 
@@ -59,11 +74,43 @@ AdminPort::Error AdminPort::await(const std::function<void(http::Client::Done)>&
   operation([&result](const Error& error) { result = error; });
   io_.restart();
   io_.run_for(timeout_);
-  if (result) return *result;
+  return result ? *result : time_out();
+}
+
+AdminPort::Error AdminPort::time_out() {
   client_->close();
   io_.restart();
   io_.run();
   return boost::asio::error::timed_out;
+}
+
+// A server verifies its whole checkpoint before it responds, and itself gives up if its disk hangs.
+AdminPort::Error AdminPort::await_snapshot_head() {
+  using Clock = std::chrono::steady_clock;
+  std::optional<Error> result;
+  client_->receive([&result](const Error& error) { result = error; });
+  io_.restart();
+  PassingLine line;
+  for (Clock::time_point heard_at = Clock::now(), probed_at = heard_at;;) {
+    io_.run_for(kInterruptPoll);
+    if (result) return *result;
+    if (interrupt::requested() || Clock::now() > heard_at + kAnswerPatience) return time_out();
+    if (line.is_due()) line.show("waiting for the server to prepare its snapshot");
+    if (Clock::now() < probed_at + kSnapshotProbeInterval) continue;
+    if (is_server_alive()) heard_at = Clock::now();
+    probed_at = Clock::now();
+  }
+}
+
+// A refusal counts too, but not the 503 of a server whose event loop is stuck.
+bool AdminPort::is_server_alive() const {
+  AdminPort probe(shell_);
+  probe.address_ = address_;
+  probe.address_.hosts = {host_};
+  probe.tls_options_ = tls_options_;
+  probe.tls_ = tls_;
+  return probe.connect(kMostResultBytes) && !probe.send_head("GET", "ruok", 0, false) &&
+         !probe.receive_all() && probe.client_->status() < 500;
 }
 
 AdminPort::Error AdminPort::send(std::string_view bytes) {
@@ -99,6 +146,7 @@ Status AdminPort::connect(uint64_t max_body_bytes) {
   timeout_ = kAnswerPatience;
   for (const HostPort& host : address_.hosts) {
     client_ = http::Client::make(io_, max_body_bytes);
+    host_ = host;
     name_ = to_string(host);
     const Status connected = connect_to(host);
     if (connected.ok()) return ok_status();
@@ -150,6 +198,7 @@ bool AdminPort::note_rate_limit() {
   if (const auto seconds = paddock::parse_number(client_->header("Retry-After")); seconds && *seconds > 0)
     retry_after_ = std::min(std::chrono::seconds(*seconds), kMostRetryAfter);
   is_rate_limited_ = client_->status() == 429;
+  if (is_rate_limited_) wait_reason_ = receive_all() ? "" : error_in(client_->take_body());
   return is_rate_limited_;
 }
 
@@ -162,8 +211,11 @@ ExitCode AdminPort::wait_for_rate_limit() {
   const std::chrono::milliseconds delay =
       retry_after_ ? *retry_after_ : std::clamp(waited_ / 2, kLeastRetryDelay, kMostRetryDelay);
   if (waited_ < kSilentWait && waited_ + delay >= kSilentWait) {
-    shell_.complain(fmt::format("{}: waiting {}for the rate limit (admin.rateLimiterIntervalInMS)", name_,
-                                retry_after_ ? fmt::format("{} s ", retry_after_->count()) : ""));
+    shell_.complain(!wait_reason_.empty()
+                        ? fmt::format("{}: waiting, because {}", name_, wait_reason_)
+                        : fmt::format("{}: waiting {}for the rate limit (admin.rateLimiterIntervalInMS)",
+                                      name_,
+                                      retry_after_ ? fmt::format("{} s ", retry_after_->count()) : ""));
   }
   waited_ += delay;
   PassingLine line;
@@ -175,13 +227,16 @@ ExitCode AdminPort::wait_for_rate_limit() {
   return ExitCode::ok;
 }
 
-// {"command":"snapshot","error":"..."}
 ExitCode AdminPort::refused(unsigned status, const std::string& body) {
-  const Json answer = Json::parse(body, nullptr, false);
-  std::string why = fmt::format("status {}{}", status, status == 404 ? kAdminPortAdvice : "");
-  if (answer.is_object() && answer.contains("error") && answer["error"].is_string())
-    why = answer["error"].get<std::string>();
-  if (status == 503) why = "it is disabled in zoo.cfg (admin.snapshot.enabled, admin.restore.enabled)";
+  std::string why = error_in(body);
+  // Both Apache ZooKeeper and Paddock give a disabled command's response no error text.
+  if (why.empty() && status == 503 && Json::parse(body, nullptr, false).contains("command"))
+    why = "it is disabled in zoo.cfg (admin.snapshot.enabled, admin.restore.enabled)";
+  if (why.empty()) {
+    why = fmt::format("status {}{}", status, status == 404 ? kAdminPortAdvice : "");
+    if (status >= 500 && client_->header("Content-Type").starts_with("text/plain") && !body.empty())
+      why += ": " + first_line_of(body);
+  }
   is_out_of_service_ = status == 200;
   const bool is_denied = status == 401 || status == 403;
   if (is_denied && authorization_.starts_with(kDigestAuthorization)) {
@@ -208,7 +263,8 @@ ExitCode AdminPort::fetch_snapshot(int64_t& zxid, const TakePiece& take) {
 ExitCode AdminPort::try_snapshot(int64_t& zxid, const TakePiece& take) {
   if (const Status connected = connect(std::numeric_limits<uint64_t>::max()); !connected) return unreachable(connected.fault());
   Error error = send_head("GET", "snapshot?confirm=true", 0);
-  while (!error && !client_->has_head()) error = receive();
+  while (!error && !client_->has_head()) error = await_snapshot_head();
+  if (interrupt::requested()) return shell_.interrupted();
   if (error) return lost(error, false);
   if (note_rate_limit()) return ExitCode::refused;
   const bool is_snapshot =
@@ -226,7 +282,11 @@ ExitCode AdminPort::try_snapshot(int64_t& zxid, const TakePiece& take) {
     }
     if (client_->is_done()) break;
     error = receive();
-    if (error) return lost(error, true);
+    if (error) {
+      return shell_.fail(
+          ExitCode::unreachable,
+          loss_text(error, true) + "; the snapshot is incomplete, see `paddock health` and the server's log");
+    }
   }
   if (is_snapshot) return ExitCode::ok;
   return refused(client_->status(), refusal);

@@ -66,6 +66,11 @@ class AdminPort {
 
   // Runs one operation of `client_` to its end. If it takes longer than `timeout_`, the connection closes.
   Error await(const std::function<void(http::Client::Done)>& operation);
+  // Closes the connection, and ends its operation.
+  Error time_out();
+  // As receive(), but it waits as long as the server responds on other connections, or until an interrupt.
+  Error await_snapshot_head();
+  bool is_server_alive() const;
   Status connect(uint64_t max_body_bytes);
   Status connect_to(const HostPort& host);
   Error send(std::string_view bytes);
@@ -87,7 +92,9 @@ class AdminPort {
   TlsOptions tls_options_;
   TlsContext tls_;  // null: plain HTTP
   std::string authorization_;
-  std::string name_;  // of who is asked
+  HostPort host_;            // that is asked
+  std::string name_;         // its text
+  std::string wait_reason_;  // the error text of the last response with status 429
   bool uses_profile_ = false;
   bool is_out_of_service_ = false;
   bool is_rate_limited_ = false;
