@@ -44,6 +44,7 @@ enum Trait : uint8_t {
   ROW(members_ignored, kPlain)                \
   ROW(address_change_pending, kPlain)         \
   ROW(unexamined, kPlain)                     \
+  ROW(slow_disk, kPlain)                      \
   ROW(low_disk, kPlain)                       \
   ROW(low_memory, kPlain)                     \
   ROW(certificate_expiry, kPlain)             \
@@ -74,6 +75,8 @@ enum Trait : uint8_t {
   ROW(slow_response, kPlain)                  \
   ROW(dedicated_leader, kRejectsClients)      \
   ROW(short_history, kPlain)                  \
+  ROW(history_lagging, kPlain)                \
+  ROW(history_gap, kPlain)                    \
   ROW(sequence_counter, kPlain)               \
   ROW(etcd_space, kPlain)                     \
   ROW(etcd_unavailable, kPlain)               \

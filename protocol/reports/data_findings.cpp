@@ -63,6 +63,32 @@ void check_storage(const ServerReport& report, const ServerFindings& out) {
           "Check the device and the kernel's log, and replace the disk.");
 }
 
+void check_history_backlog(const ServerReport& report, const ServerFindings& out) {
+  // A few changes wait for more, however fast the disk is.
+  constexpr int64_t kLagMs = 5000;
+  constexpr int64_t kLagBytes = int64_t{8} << 20;
+  if (!report.history) return;
+  const ServerReport::History& history = *report.history;
+  const std::string for_disk =
+      "Give the volume of dataDir more bandwidth, or write less. If you need no undo, "
+      "paddock.history.hours=0 turns the history off and deletes it.";
+  const bool is_lagging = history.lag_ms >= kLagMs && history.unwritten_bytes >= kLagBytes;
+  if (is_lagging) {
+    const std::string lag = duration_text(history.lag_ms);
+    out.add(Condition::history_lagging, Severity::info, fmt::format("change history {} behind", lag),
+            fmt::format("writes its change history {} late, and holds {} MiB of it in memory", lag,
+                        history.unwritten_bytes >> 20),
+            for_disk);
+  }
+  // The files show a gap only once the changes after it are written.
+  if (history.has_dropped && (history.limit == "gap" || is_lagging)) {
+    out.add(
+        Condition::history_gap, Severity::info, "gap in the change history",
+        "has left changes out of its change history, so it cannot undo across that gap",
+        "Ask another server with -s. `paddock events` gives the cause. If it is a slow disk: " + for_disk);
+  }
+}
+
 void check_history(const ServerReport& report, const ServerFindings& out) {
   if (!report.history || (report.history->limit != "size" && report.history->limit != "disk")) return;
   const std::string reach = duration_text(report.history->reach_ms);

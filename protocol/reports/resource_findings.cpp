@@ -41,6 +41,22 @@ std::string memory_remedy(const ServerReport& report, int64_t used_bytes, const 
                          : for_data);
 }
 
+void add_slow_disk(const ServerReport& report, const ServerReport::SlowDisk& disk,
+                   const ServerFindings& out) {
+  const bool holds_data = disk.setting != "dataLogDir";
+  std::string remedy = "Give that volume more bandwidth and IOPS";
+  if (holds_data && disk.sync_ms) remedy += ", or move dataLogDir to a disk of its own";
+  remedy += ". `paddock top` shows which clients write the most, and `paddock limit` sets a rate limit.";
+  if (holds_data && report.history)
+    remedy += " paddock.history.hours=0 saves the writes of the change history, but deletes it.";
+  const std::string effect = disk.sync_ms
+                                 ? fmt::format("writes wait {:.1f} s for a sync in its {}",
+                                               static_cast<double>(*disk.sync_ms) / 1000, disk.setting)
+                                 : fmt::format("writes are delayed until its {} has caught up", disk.setting);
+  out.add(Condition::slow_disk, Severity::warning, fmt::format("slow disk ({})", disk.setting),
+          "has a slow disk: " + effect, std::move(remedy));
+}
+
 }  // namespace
 
 void check_memory(const ServerReport& report, const ServerFindings& out) {
@@ -104,6 +120,7 @@ void check_disk(const ServerReport& report, const ServerFindings& out) {
             "Check the device and the kernel's log. Stop no other voter until the disk works or this server "
             "is replaced.");
   }
+  if (report.slow_disk) add_slow_disk(report, *report.slow_disk, out);
   if (report.full_disk) {
     out.add_replicated(Condition::disk_full, Severity::critical, "disks are full",
                        "Writes that add data are refused, because too few voters have free disk space.",

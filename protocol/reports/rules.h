@@ -80,7 +80,7 @@ using ComparisonRule = void(const ServerReport& report, const Reports& all, cons
 // service_findings.cpp. check_examined() also takes the reports that no server has sent.
 ServerRule check_examined, check_service, check_limits, check_load;
 // data_findings.cpp
-ServerRule check_state, check_storage, check_history;
+ServerRule check_state, check_storage, check_history, check_history_backlog;
 // resource_findings.cpp
 ServerRule check_memory, check_disk;
 // Returns true if memory is the reason why the server refuses etcd writes.

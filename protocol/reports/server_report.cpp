@@ -89,6 +89,8 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.disk_size = count_of(text, "Disk size: ");
   report.disk_warning = count_of(text, "Disk warning below: ");
   if (const auto ms = count_of(text, "Disk hung ms: ")) report.hung_disk = {*ms, text_of(text, "Disk hung in: ")};
+  if (const auto setting = value_of(text, "Disk slow in: "))
+    report.slow_disk = {std::string(*setting), count_of(text, "Disk slow sync ms: ")};
   report.scrub = scrub_of(text);
   parse_priority(text, report);
   report.drained = value_of(text, "Drained: ") == "true";
@@ -128,8 +130,11 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.settings = parse_shared_settings(text);
   if (const auto left = count_of(text, "Sequence numbers left: "))
     report.sequence = {*left, text_of(text, "Sequence node: ")};
-  if (const auto reach = count_of(text, "History reach ms: "))
-    report.history = {*reach, text_of(text, "History limit: ")};
+  if (const auto reach = count_of(text, "History reach ms: ")) {
+    report.history = {
+        *reach, text_of(text, "History limit: "), count_of(text, "History lag ms: ").value_or(0),
+        count_of(text, "History unwritten: ").value_or(0), value_of(text, "History dropped: ") == "true"};
+  }
   if (const auto size = count_of(text, "Etcd size: ")) {
     report.etcd = {*size, count_of(text, "Etcd quota: ").value_or(0),
                    value_of(text, "Etcd alarm: ") == "NOSPACE", text_of(text, "Etcd problem: ")};
@@ -200,6 +205,10 @@ std::string more_of_srvr_text(const ServerReport& report) {
     line("Disk hung ms", report.hung_disk->wait_ms);
     line("Disk hung in", report.hung_disk->setting);
   }
+  if (report.slow_disk) {
+    line("Disk slow in", report.slow_disk->setting);
+    number("Disk slow sync ms", report.slow_disk->sync_ms);
+  }
   if (report.scrub) add_scrub_lines(*report.scrub, line);
   if (!report.instance.empty()) line("Instance", report.instance);
   if (report.drained) line("Drained", true);
@@ -247,6 +256,11 @@ std::string more_of_srvr_text(const ServerReport& report) {
   if (report.history) {
     line("History reach ms", report.history->reach_ms);
     line("History limit", report.history->limit);
+    if (report.history->lag_ms > 0) {
+      line("History lag ms", report.history->lag_ms);
+      line("History unwritten", report.history->unwritten_bytes);
+    }
+    if (report.history->has_dropped) line("History dropped", true);
   }
   if (report.etcd) {
     line("Etcd size", report.etcd->size_bytes);

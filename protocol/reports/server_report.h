@@ -34,6 +34,13 @@ struct ServerReport {
     int64_t wait_ms = 0;  // of the oldest unfinished write or sync
     std::string setting;  // "dataDir" or "dataLogDir"
   };
+  // A disk that has repeatedly delayed writes in the last half minute.
+  struct SlowDisk {
+    std::string setting;  // "dataDir" or "dataLogDir"
+    // How long the slow writes took to reach the log's disk. Nothing: the log keeps up, but writes wait for
+    // the checkpoint or the change history.
+    std::optional<int64_t> sync_ms;
+  };
   struct Sequence {
     int64_t numbers_left = 0;
     std::string node;
@@ -53,6 +60,9 @@ struct ServerReport {
   struct History {
     int64_t reach_ms = 0;  // how far back the change history is complete
     std::string limit;     // what limits it: "none", "age", "size", "disk" or "gap"
+    int64_t lag_ms = 0;    // of its files behind the tree
+    int64_t unwritten_bytes = 0;
+    bool has_dropped = false;  // it has left out changes since the start
   };
   // The memory of the process, as it limits ZooKeeper's writes.
   struct Memory {
@@ -120,6 +130,7 @@ struct ServerReport {
   std::optional<int64_t> disk_size;
   std::optional<int64_t> disk_warning;  // the free bytes below which that disk is close to its reserve
   std::optional<HungDisk> hung_disk;
+  std::optional<SlowDisk> slow_disk;
   std::optional<int64_t> resident_bytes;
   std::optional<Memory> memory;      // nothing: there is no limit
   std::optional<Watches> watches;

@@ -157,6 +157,7 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
     {"paddock_history_begins_zxid", "Zxid after which the change history is complete."},
     {"paddock_history_bytes", "Bytes that the change history takes on disk."},
     {"paddock_history_dropped", "Batches of the change history that could not be written."},
+    {"paddock_history_lag_ms", "Milliseconds of changes that the change history has yet to write."},
     {"paddock_history_limit",
      "What limits the change history: 0 nothing, 1 age, 2 size, 3 free disk space, 4 a gap."},
     {"paddock_io_thread_connections", "Client connections that the I/O threads serve."},

@@ -170,6 +170,9 @@ HistoryStoreStatus HistoryStore::status() const {
   {
     const std::lock_guard lock(mutex_);
     status.dropped = dropped_;
+    status.unwritten_bytes = waiting_bytes_;
+    if (!waiting_.empty())
+      status.lag_ms = std::max<int64_t>(waiting_.back()->span.until_ms - waiting_.front()->span.until_ms, 0);
     limits.size_limit = size_limit_;
     if (horizon_) limits.horizon = Horizon{horizon_->first, horizon_->second};
   }
@@ -259,6 +262,7 @@ bool HistoryStore::write_some(Lock& lock) {
     note_failure(added.fault());
     return false;
   }
+  ++writes_;
   // They may have been dropped meanwhile.
   if (!waiting_.empty() && waiting_.front() == batches.front()) {
     waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<ptrdiff_t>(*added));

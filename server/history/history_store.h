@@ -50,6 +50,9 @@ struct HistoryStoreStatus {
   Zxid begins_zxid;
   client::PastLimit limit = client::PastLimit::none;
   int64_t dropped = 0;  // batches that were not written in time, and runs of skipped transactions
+  // The changes that are not written yet, and the time between the first and the last of them.
+  uint64_t unwritten_bytes = 0;
+  int64_t lag_ms = 0;
 };
 
 class HistoryStore {
@@ -91,6 +94,8 @@ class HistoryStore {
 
   // Reads no file.
   HistoryStoreStatus status() const;
+  // Grows with each write to the files. Any thread.
+  uint64_t writes() const { return writes_; }
 
  private:
   struct Lane {
@@ -128,8 +133,9 @@ class HistoryStore {
   const HistoryStoreEvents events_;
   const OnNotice on_notice_;
   const std::function<WallTime()> clock_;
-  BaseNumber base_;                           // that holds the current state
-  std::atomic<size_t> memory_bytes_ = 0;      // the batches subtract themselves, so it must outlive them
+  BaseNumber base_;                       // that holds the current state
+  std::atomic<size_t> memory_bytes_ = 0;  // the batches subtract themselves, so it must outlive them
+  std::atomic<uint64_t> writes_ = 0;
   std::atomic<bool> is_left_behind_ = false;  // changed under mutex_
 
   // Of the writing thread. Files expire by `trusted_ms_`, a time that later readings have confirmed.

@@ -245,6 +245,7 @@ void Host::step() {
     trimmed_ = true;
     trim_memory();
   }
+  admin_.telemetry().note_backlog(memory_->delays_writes(), begin.monotonic);
   admin_.telemetry().batch_ended(ready, output, begin.monotonic);
   if (peers_) arm_engine_timer();
   end_if_drained();

@@ -126,6 +126,19 @@ struct DiskProgress {
   bool of_writes = false;  // of any kind
 };
 
+// The groups of appends whose first one took long to become durable, with its time in the queue.
+struct SlowGroups {
+  static constexpr int64_t kLimitUs = 1'000'000;
+  int64_t count = 0;
+  int64_t sum_us = 0;
+
+  void note(int64_t took_us) {
+    if (took_us < kLimitUs) return;
+    ++count;
+    sum_us += took_us;
+  }
+};
+
 // --- What a start finds.
 struct Recovered {
   Epochs epochs;

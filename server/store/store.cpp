@@ -213,6 +213,7 @@ StoreLoad Store::load() const {
   const LogGroups groups = impl_->log.groups();
   load.log_waits_us = groups.waits_us;
   load.log_groups = groups.appends;
+  load.slow_log_groups = groups.slow;
   load.log_queue = impl_->log.waiting();
   load.checkpoint_queue = impl_->checkpoint.unwritten();
   load.tail_bytes = impl_->log.tail_bytes();

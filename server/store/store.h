@@ -71,6 +71,7 @@ struct StoreStatus {
 struct StoreLoad {
   Summary log_waits_us;                   // from a group's first append to the start of its write
   Summary log_groups;                     // appends per group
+  SlowGroups slow_log_groups;             // since the start
   size_t log_queue = 0;                   // queued work items
   size_t checkpoint_queue = 0;            // queued deltas
   uint64_t tail_bytes = 0;                // the log after the checkpoint, which a start replays

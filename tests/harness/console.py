@@ -6,7 +6,7 @@ from urllib.parse import urlencode
 from .http import ask
 
 # Findings that the test machine causes: it is busy, or its disk is nearly full.
-HOST_FINDINGS = {"slow_response", "high_latency", "low_disk"}
+HOST_FINDINGS = {"slow_response", "high_latency", "low_disk", "slow_disk"}
 
 
 def own_findings(picture):

@@ -109,6 +109,7 @@ class Server:
             missing.skip_for_dns()
         data = Path(self.settings["dataDir"])
         data.mkdir(parents=True, exist_ok=True)
+        self.directory.mkdir(parents=True, exist_ok=True)
         self.write_config(self.directory / "zoo.cfg")
         self.is_first_start = not self.log_path.exists()
         with open(self.log_path, "ab") as log:

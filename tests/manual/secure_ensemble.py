@@ -26,7 +26,7 @@ FIRST = ("zk1", "zk2", "zk3")
 HEALTH_TABLE = "SERVER MODE ZXID NODES ... NOTES\n" + "\n".join(f"{name}:... follower 0x1 1 ..." for name in FIRST)
 AS_WEB = "paddock --profile prod/clients/web/web.profile"
 TIMEOUT_S = 120
-OF_THE_MACHINE = {"high_latency", "slow_response", "low_disk"}  # findings about the machine that runs the test
+OF_THE_MACHINE = {"high_latency", "slow_response", "low_disk", "slow_disk"}  # findings about the machine that runs the test
 WRITER = Path(__file__).resolve().with_name("writer.py")
 
 

@@ -23,10 +23,10 @@ class DiskProgressWatch {
   store::DiskProgress poll() {
     const DiskWatchdog::Counts before = std::exchange(counts_, watchdog_.counts());
     const uint64_t history_before =
-        std::exchange(history_bytes_, history_ != nullptr ? history_->status().bytes : 0);
+        std::exchange(history_writes_, history_ != nullptr ? history_->writes() : 0);
     // An image waits for a delta or a repair, and a delta waits for the history. The log does not count: on a
     // disk of its own, it goes on while dataDir hangs. No write helps a read that hangs.
-    const bool has_written = counts_.table_writes != before.table_writes || history_bytes_ != history_before;
+    const bool has_written = counts_.table_writes != before.table_writes || history_writes_ != history_before;
     return {.of_images = counts_.reads != before.reads || (has_written && !counts_.is_reading),
             .of_writes = counts_.writes != before.writes};
   }
@@ -35,7 +35,7 @@ class DiskProgressWatch {
   const DiskWatchdog& watchdog_;
   const history::HistoryStore* const history_;
   DiskWatchdog::Counts counts_;
-  uint64_t history_bytes_ = 0;
+  uint64_t history_writes_ = 0;
 };
 
 }  // namespace paddock

@@ -157,6 +157,7 @@ std::vector<admin::Metric> LocalServer::extra_metrics() const {
     metrics.push_back(gauge("paddock_history_bytes", history.bytes));
     metrics.push_back(gauge("paddock_history_begins_ms", history.begins_ms));
     metrics.push_back(gauge("paddock_history_begins_zxid", history.begins_zxid.value));
+    metrics.push_back(gauge("paddock_history_lag_ms", history.lag_ms));
     metrics.push_back(gauge("paddock_history_limit", static_cast<int64_t>(history.limit)));
     metrics.push_back(counter("paddock_history_dropped", history.dropped));
   }

@@ -148,6 +148,7 @@ reports::ServerReport LocalServer::report() const {
     const bool is_log_disk = has_log_disk && (wait.path + "/").starts_with(log_directory);
     report.hung_disk = {wait.ms, is_log_disk ? "dataLogDir" : "dataDir"};
   }
+  report.slow_disk = telemetry_.slow_disk(time.monotonic);
   report.ports = ports_.report();
   report.settings = shared_settings(parts_.settings, net::loaded_certificates());
   if (const auto expiry = parts_.clients.first_certificate_expiry())
@@ -159,7 +160,8 @@ reports::ServerReport LocalServer::report() const {
   if (parts_.history != nullptr) {
     const history::HistoryStoreStatus kept = parts_.history->status();
     report.history = {kept.begins_ms > 0 ? std::max<int64_t>(time.wall.ms - kept.begins_ms, 0) : 0,
-                      std::string(client::name_of(kept.limit))};
+                      std::string(client::name_of(kept.limit)), kept.lag_ms,
+                      static_cast<int64_t>(kept.unwritten_bytes), kept.dropped > 0};
   }
   parts_.describe_front_ends(report);
   if (!parts_.settings.quorum) return report;

@@ -67,7 +67,17 @@ Telemetry::Checkpoint Telemetry::checkpoint(WallTime now) const {
   return zxid == checkpoint_.zxid ? checkpoint_ : Checkpoint{zxid, now};
 }
 
+// A slow log also causes a backlog, so it is named first.
+std::optional<reports::ServerReport::SlowDisk> Telemetry::slow_disk(Instant now) const {
+  if (const auto ms = slow_disk_.slow_sync_ms(now))
+    return {{parts_.settings.store.dirs().has_log_dir() ? "dataLogDir" : "dataDir", ms}};
+  if (slow_disk_.has_backlog(now)) return {{"dataDir", std::nullopt}};
+  return std::nullopt;
+}
+
 void Telemetry::tick(Now now) {
+  const store::SlowGroups slow = parts_.store.load().slow_log_groups;
+  slow_disk_.sample(slow.count, slow.sum_us, now.monotonic);
   checkpoint_ = checkpoint(now.wall);
   if (parts_.peers != nullptr)
     history_notes_.look(parts_.replica.engine(), parts_.settings.replica, now.monotonic);

@@ -15,6 +15,7 @@
 #include "server/admin/service/remark_log.h"
 #include "server/admin/service/role_record.h"
 #include "server/admin/service/server_parts.h"
+#include "server/admin/slow_disk_detector.h"
 
 namespace paddock {
 
@@ -28,12 +29,15 @@ class Telemetry {
   // `work` is about to go to the log. It may be empty.
   void submitting(const std::vector<store::LogWork>& work, Zxid committed);
   void persisted(DiskSeq seq, Instant now);
+  // In every batch: whether writes wait for the disks.
+  void note_backlog(bool is_delayed, Instant now) { slow_disk_.note_backlog(is_delayed, now); }
   void batch_ended(const replica::HostWork& work, const zookeeper::Output& output, Instant now);
   void tick(Now now);
 
   const RoleRecord& roles() const { return roles_; }
   const CommitProbe& commits() const { return commits_; }
   int64_t slow_syncs() const { return slow_syncs_; }
+  std::optional<reports::ServerReport::SlowDisk> slow_disk(Instant now) const;
 
   struct Checkpoint {
     Zxid zxid{-1};
@@ -60,6 +64,7 @@ class Telemetry {
   std::optional<PathLog> path_log_;
   RoleRecord roles_;
   CommitProbe commits_;
+  admin::SlowDiskDetector slow_disk_;
   Checkpoint checkpoint_;
   std::optional<RoleState> logged_role_;
   bool logged_serving_ = false;

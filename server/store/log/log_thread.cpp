@@ -303,7 +303,9 @@ bool LogThread::write_group(Notes notes) {
     const std::lock_guard lock(sync_times_mutex_);
     sync_times_us_.add(last_sync_us_);
     if (!group_.empty()) {
-      groups_.waits_us.add(group_since_ ? microseconds_between(*group_since_, start) : 0);
+      const int64_t wait_us = group_since_ ? microseconds_between(*group_since_, start) : 0;
+      groups_.waits_us.add(wait_us);
+      groups_.slow.note(wait_us + last_sync_us_);
       groups_.appends.add(static_cast<int64_t>(group_.size()));
     }
   }

@@ -47,6 +47,7 @@ namespace paddock::store {
 struct LogGroups {
   Summary waits_us;  // from the hand-over of a group's first append to the beginning of the write
   Summary appends;
+  SlowGroups slow;
 };
 
 class LogThread {
