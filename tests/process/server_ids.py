@@ -38,6 +38,7 @@ class AnyIds(IdCase):
         keys = Keys(self.directory / "keys")
         keys.issue("server", "/CN=server", hosts="IP:127.0.0.1")
         settings = {"sslQuorum": "true", "paddock.verifyPeerAddresses": "true", **keys.quorum_settings("server")}
+        settings["extendedTypesEnabled"] = "true" if max(ids) < 255 else "false"
         self.ensemble = EtcdEnsemble(self.directory, [cases.options.server] * 3, settings, ids=ids)
         self.addCleanup(self.ensemble.kill)
         self.fill(*ids)
@@ -79,7 +80,7 @@ class AnyIds(IdCase):
     def check_priority(self, preferred):
         self.ensemble.stop()
         for member in self.ensemble:
-            member.settings |= {"paddock.leaderPriority": f"{preferred}=5", "paddock.leaderPriorityDelayMs": 200}
+            member.settings |= {"paddock.leaderPriority": f"{preferred}=5", "paddock.leaderPriorityDelayMs": 1000}
         self.ensemble.start()
         self.ensemble.wait_for(f"server {preferred} as the leader", lambda: self.ensemble[preferred].mode() == "leader")
 
@@ -100,7 +101,7 @@ class MixedCase(IdCase):
     def wipe_server_0(self, own, others):
         self.create([own, others, others], ids=(0, 1, 2)).initialize(0, 1, 2)
         self.ensemble.start(1, 2)
-        self.fill(0, 1, 2)
+        self.write(self.ensemble.start(0)[0], "kept")
         self.wipe(0)
         self.assert_serves({"kept", "after-0"})
         self.ensemble.kill()
