@@ -102,6 +102,15 @@ class PosixFile final : public File {
     return ok_status();
   }
 
+  // Some sandboxes and file systems lack the call. The next sync then does the work.
+  Status write_back(uint64_t offset, uint64_t count, WriteBack how) override {
+    const unsigned flags = SYNC_FILE_RANGE_WRITE | (how == WriteBack::complete ? SYNC_FILE_RANGE_WAIT_AFTER : 0U);
+    if (::sync_file_range(fd_, static_cast<off_t>(offset), static_cast<off_t>(count), flags) == 0)
+      return ok_status();
+    const bool is_unsupported = errno == ENOSYS || errno == EOPNOTSUPP || errno == EPERM;
+    return is_unsupported ? ok_status() : errno_fault("sync", path_);
+  }
+
   Status truncate(uint64_t size) override {
     shape_changed_ = true;
     if (uninterrupted([&] { return ::ftruncate(fd_, static_cast<off_t>(size)); }) != 0) {

@@ -31,6 +31,10 @@ class File {
     return read_at(offset, count);
   }
   virtual Status sync_data() = 0;  // fdatasync
+  // Hands written bytes to the device, so that a later sync has less to do. It makes nothing durable. A fault
+  // counts as that of a sync, because Linux reports a failed write only once.
+  enum class WriteBack { start, complete };
+  virtual Status write_back(uint64_t /*offset*/, uint64_t /*count*/, WriteBack /*how*/) { return ok_status(); }
   virtual Status truncate(uint64_t size) = 0;
   // Reserves space and extends the size with zero bytes, so that a later sync_data() writes no metadata.
   virtual Status preallocate(uint64_t size) = 0;

@@ -106,6 +106,10 @@ class WatchedFile : public store::File {
     const DiskCalls::Scope call(calls_, path_);
     return file_->sync_data();
   }
+  Status write_back(uint64_t offset, uint64_t count, WriteBack how) override {
+    const DiskCalls::Scope call(calls_, path_);
+    return file_->write_back(offset, count, how);
+  }
   Status truncate(uint64_t size) override {
     const DiskCalls::Scope call(calls_, path_);
     return file_->truncate(size);

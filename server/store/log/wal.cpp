@@ -20,6 +20,7 @@ namespace {
 // Zeros are written this far ahead of the log: the first write into a reserved but never written extent makes
 // the next fdatasync commit metadata, too.
 constexpr uint64_t kZerosAhead = 1 << 20;
+constexpr uint64_t kWriteBackBytes = 1 << 20;  // with forceSync=no
 
 uint64_t draw_stamp() {
   std::random_device device;
@@ -65,6 +66,7 @@ struct Wal::Impl {
   Status take_spare(const Segment& segment);
   Status rotate(uint64_t room);
   Status write_zeros_ahead(uint64_t end);
+  Status start_write_back(uint64_t from, uint64_t to) const;
   Status sync();
   void mark_durable();
   LogExtent with_retention(LogExtent extent) const;
@@ -185,6 +187,13 @@ Status Wal::Impl::write_zeros_ahead(uint64_t end) {
   return write_zeros(*file, end, target);
 }
 
+// With forceSync=no, the sync at the end of the segment would otherwise write all of it while clients wait.
+Status Wal::Impl::start_write_back(uint64_t from, uint64_t to) const {
+  from -= from % kWriteBackBytes;
+  to -= to % kWriteBackBytes;
+  return to > from ? file->write_back(from, to - from, File::WriteBack::start) : ok_status();
+}
+
 Status Wal::Impl::remove(const Segment& segment) {
   if (Status done = env.remove(segment.path); !done.ok()) return done;
   return env.sync_directory(directory);
@@ -268,12 +277,12 @@ LogPosition Wal::Impl::encode_group(std::span<const Append> records, uint64_t of
   return end;
 }
 
-// A segment that was kept for minutes may have left the page cache, and Linux reads a page from the device
-// before it writes a part of it. The first write into a page of a reused segment therefore covers all of it.
+// The zeros or the old content of a segment may have left the page cache, and Linux reads a page from the
+// device before it writes a part of it. The first write into a page therefore covers all of it.
 void Wal::Impl::pad_to_page(uint64_t offset) {
   const auto page_end = [](uint64_t at) { return (at + File::kPageBytes - 1) / File::kPageBytes * File::kPageBytes; };
   const uint64_t end = std::min(page_end(offset + buffer.size()), current().size);
-  if (retention && current().header.written_over && end > page_end(offset)) buffer.resize(end - offset, '\0');
+  if (retention && end > page_end(offset)) buffer.resize(end - offset, '\0');
 }
 
 Status Wal::retain(std::shared_ptr<const Retention> retention, const std::string& parent) {
@@ -330,16 +339,19 @@ Status Wal::append_group(std::span<const Append> records, const CommitPoint& com
   segment.mark(segment.end);
   if (!records.empty()) segment.count(records.front().zxid);
 
-  const uint64_t offset = align_up(segment.end.offset);
+  const uint64_t previous_end = segment.end.offset;
+  const uint64_t offset = align_up(previous_end);
   const LogPosition end = log.encode_group(records, offset);
   log.pad_to_page(offset);
   if (Status done = log.file->write_at(offset, log.buffer); !done.ok()) return done;
-  if (Status done = log.write_zeros_ahead(align_up(end.offset)); !done.ok()) return done;
   segment.end = end;
+  // Zeros only shorten syncs.
+  if (!log.options.sync) return log.start_write_back(previous_end, end.offset);
+  if (Status done = log.write_zeros_ahead(offset + log.buffer.size()); !done.ok()) return done;
   if (log.spare != nullptr && log.used.empty() && end.offset > segment.size / 2) {
     if (Status done = log.spare->prepare(); !done.ok()) return done;
   }
-  return log.options.sync ? log.sync() : ok_status();
+  return log.sync();
 }
 
 Status Wal::sync() {
