@@ -1,5 +1,6 @@
 # The arrows of docs/internals/tour.md. A room's LINKS are all that it may include.
 paddock_headers(server/store contract.h LINKS protocol/base)
+paddock_headers(server/store disk_turns.h)
 paddock_headers(server/store env.h LINKS protocol/base)
 paddock_headers(server/store little_endian.h)
 paddock_headers(server/store space_budget.h)
@@ -19,7 +20,7 @@ paddock_room(server/zab LINKS protocol/base protocol/jute protocol/membership pr
 paddock_headers(server/zab packets.h LINKS protocol/base protocol/quorum)
 paddock_room(server/peer_identity LINKS protocol/base protocol/jute protocol/quorum server/zab/packets)
 paddock_room(server/history LINKS protocol/base protocol/jute protocol/client protocol/txn znode server/store/contract
-  server/store/env server/store/little_endian server/store/space_budget snappy)
+  server/store/disk_turns server/store/env server/store/little_endian server/store/space_budget snappy)
 paddock_room(server/replica/api LINKS protocol/base protocol/client protocol/membership protocol/txn znode server/insight
   server/history)
 paddock_room(server/replica LINKS protocol/jute protocol/quorum server/replica/api server/zab server/store/contract

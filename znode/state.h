@@ -136,11 +136,13 @@ class State {
   void record_changes(bool on);
   // About how large the next delta would be, in bytes.
   size_t pending_delta_bytes() const;
+  // The same without the data that has been deleted or shortened again since the last cut.
+  size_t surviving_delta_bytes() const;
   // Cuts: what changed since the last cut becomes a delta, which is made while transactions go on. Call only
   // between transactions. Requires: !delta_begun().
   void begin_delta();
   bool delta_begun() const;  // cut, and not built yet
-  // Makes up to `entries` more of its entries; the delta when it is whole. Requires: delta_begun().
+  // Makes up to `entries` more of its entries, or fewer large ones; the delta when it is whole. Requires: delta_begun().
   std::optional<Delta> build_delta(size_t entries);
   // All of it at once.
   Delta take_delta();

@@ -11,6 +11,7 @@
 #include "protocol/jute/codec.h"
 #include "server/history/purge.h"
 #include "server/history/responder.h"
+#include "server/store/disk_turns.h"
 
 namespace paddock::history {
 namespace {
@@ -18,7 +19,6 @@ namespace {
 // Writing many batches at once costs less than writing them one by one.
 constexpr size_t kGroupBytes = 1 << 20;
 constexpr size_t kMostBatchesPerWrite = 256;
-constexpr size_t kLeastQueueBytes = 64 << 20;
 constexpr auto kRetry = std::chrono::seconds(1);
 constexpr int64_t kMaintenanceMs = 5000;
 constexpr int64_t kCacheIdleMs = 30'000;
@@ -74,6 +74,8 @@ HistoryStore::HistoryStore(store::Env& env, std::unique_ptr<SegmentSet> files, c
       trusted_ms_(clock_().ms),
       unconfirmed_ms_(trusted_ms_),
       durable_(files_->resume_point().value_or(ResumePoint{}).until) {
+  policy_.max_bytes = files_->options().max_bytes;
+  policy_.has_own_disk = files_->turns() != nullptr && !files_->turns()->has_log();
   threads_.emplace_back([this] { write(); });
   for (const size_t lane : {kLiveLane, kCatchUpLane, kQueryLane, kQueryLane})
     threads_.emplace_back([this, lane] { read(lanes_[lane]); });
@@ -88,6 +90,8 @@ void HistoryStore::take(std::vector<Batch> batches, bool before_checkpoint) {
   bool is_due = false;
   {
     const std::lock_guard lock(mutex_);
+    policy_.tree_bytes = std::max(waiting_bytes_ < kGroupBytes ? 0 : policy_.tree_bytes, tree_bytes_);
+    policy_.memory_bytes = allowed_bytes_;
     for (Batch& batch : batches) {
       batch.base = base_.in_use();
       waiting_bytes_ += batch.records.size();
@@ -105,6 +109,7 @@ void HistoryStore::take(std::vector<Batch> batches, bool before_checkpoint) {
       });
     }
     drop_if_full();
+    update_overdue();
     if (before_checkpoint && !is_failing_ && !is_left_behind_ && synced_ < taken_) {
       if (!wanted_) events_.hold_checkpoint(durable_);
       wanted_ = taken_;
@@ -112,6 +117,11 @@ void HistoryStore::take(std::vector<Batch> batches, bool before_checkpoint) {
     is_due = has_work();
   }
   if (is_due) has_work_.notify_one();
+}
+
+bool HistoryStore::can_catch_up() const {
+  const std::lock_guard lock(mutex_);
+  return !is_failing_ && !is_left_behind_;
 }
 
 void HistoryStore::flush() {
@@ -252,6 +262,7 @@ bool HistoryStore::write_some(Lock& lock) {
     const bool is_enough = batches.size() >= kMostBatchesPerWrite || bytes >= files_->options().write_bytes;
     if (is_enough && !batch->traits.is_continued) break;
   }
+  files_->set_piece_bytes(policy_.piece_bytes(waiting_bytes_));
   lock.unlock();
   const Result<size_t> added = files_->add(batches);
   // Without a durable marker, the next start could not resume during the replay.
@@ -266,8 +277,12 @@ bool HistoryStore::write_some(Lock& lock) {
   // They may have been dropped meanwhile.
   if (!waiting_.empty() && waiting_.front() == batches.front()) {
     waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<ptrdiff_t>(*added));
-    for (size_t i = 0; i < *added; ++i) waiting_bytes_ -= batches[i]->records.size();
+    size_t written = 0;
+    for (size_t i = 0; i < *added; ++i) written += batches[i]->records.size();
+    waiting_bytes_ -= written;
     done_ += *added;
+    if (store::DiskTurns* const turns = files_->turns()) turns->note_progress(written);
+    update_overdue();
   }
   if (*added < batches.size()) due_ = std::max(due_, std::min(taken_, done_ + 1));
   if (std::exchange(is_failing_, false)) on_notice_({Notice::Kind::works_again, {}, {}, {}});
@@ -366,10 +381,19 @@ void HistoryStore::release_checkpoint() {
   if (std::exchange(wanted_, std::nullopt)) events_.hold_checkpoint(kNotHeld);
 }
 
+void HistoryStore::update_overdue() {
+  const bool is_overdue = policy_.is_overdue(waiting_bytes_);
+  if (std::exchange(is_overdue_, is_overdue) != is_overdue && files_->turns() != nullptr)
+    files_->turns()->set_overdue(is_overdue);
+}
+
 // A burst mostly consists of deleted values, whose memory the tree has just released.
 void HistoryStore::drop_if_full() {
-  const uint64_t max_bytes = files_->options().max_bytes;
-  if (waiting_bytes_ <= kLeastQueueBytes + (is_failing_ ? 0 : max_bytes)) return;
+  if (waiting_.empty()) return;
+  const int64_t lag_ms = waiting_.back()->span.until_ms - waiting_.front()->span.until_ms;
+  const bool is_full =
+      is_failing_ ? waiting_bytes_ > QueuePolicy::kBaseBytes : policy_.is_full(waiting_bytes_, lag_ms);
+  if (!is_full) return;
   drop_waiting(is_failing_ ? "its files cannot be written" : "its disk is too slow");
 }
 
@@ -379,6 +403,7 @@ void HistoryStore::drop_waiting(const char* reason) {
   waiting_.clear();
   waiting_bytes_ = 0;
   done_ = synced_ = taken_;
+  update_overdue();
   release_checkpoint();
 }
 

@@ -1,5 +1,5 @@
 // HistoryStore runs one server's change history on low-priority threads: one writes the recorder's batches
-// and enforces the limits, the others answer queries. None of them ever blocks the server.
+// and enforces the limits, the others answer queries. None of them ever blocks the loop.
 //
 // Threads: any may call status(), verify() and take_repairs(); one thread calls the rest. The events are
 // called on the store's threads and must only post; `hold_checkpoint` is also called on that one thread.
@@ -7,8 +7,9 @@
 // Invariants
 // 1. A crash loses no change. The checkpoint does not advance beyond the synced files, so the log still has
 //    the rest. The exceptions are a disk on which writing fails, and leave_behind().
-// 2. Batches wait in memory up to the size of the whole history, or up to 64 MiB while writing fails. Beyond
-//    that they are dropped, which leaves a gap.
+// 2. Batches wait in memory up to the limit of QueuePolicy, or up to 64 MiB while writing fails. Beyond that
+// they
+//    are dropped, which leaves a gap.
 // 3. Streams that are up to date, streams that catch up and all other queries have separate threads.
 #pragma once
 
@@ -26,6 +27,7 @@
 
 #include "protocol/base/time.h"
 #include "server/history/query.h"
+#include "server/history/queue_policy.h"
 #include "server/history/segment_set.h"
 #include "server/store/contract.h"
 #include "znode/options.h"
@@ -78,6 +80,13 @@ class HistoryStore {
   // --- For the memory limit
   // The size of the batches that the store has not freed yet. A write or a query can outlast a drop.
   size_t memory_bytes() const { return memory_bytes_.load(std::memory_order_relaxed); }
+  // For the next take(): the size of the tree before its changes, and how much memory_bytes() may become.
+  void set_sizes(uint64_t tree_bytes, uint64_t allowed_bytes) {
+    tree_bytes_ = tree_bytes;
+    allowed_bytes_ = allowed_bytes;
+  }
+  // Its queue would shrink if writes paused: it has neither failed nor been left behind.
+  bool can_catch_up() const;
   // Writes the waiting batches without waiting for more.
   void flush();
   // The checkpoint does not wait for the history until it has written all its batches.
@@ -118,6 +127,7 @@ class HistoryStore {
   void maintain();
   void note_failure(const Fault& fault);
   void release_checkpoint();
+  void update_overdue();
   void drop_if_full();
   void drop_waiting(const char* reason);
 
@@ -133,7 +143,9 @@ class HistoryStore {
   const HistoryStoreEvents events_;
   const OnNotice on_notice_;
   const std::function<WallTime()> clock_;
-  BaseNumber base_;                       // that holds the current state
+  BaseNumber base_;          // that holds the current state
+  uint64_t tree_bytes_ = 0;  // both are of the thread that calls take()
+  uint64_t allowed_bytes_ = UINT64_MAX;
   std::atomic<size_t> memory_bytes_ = 0;  // the batches subtract themselves, so it must outlive them
   std::atomic<uint64_t> writes_ = 0;
   std::atomic<bool> is_left_behind_ = false;  // changed under mutex_
@@ -150,6 +162,8 @@ class HistoryStore {
   // Protected by mutex_
   std::deque<std::shared_ptr<const Batch>> waiting_;
   size_t waiting_bytes_ = 0;
+  QueuePolicy policy_;
+  bool is_overdue_ = false;  // as the disk's turns know it
   // Counts of batches
   uint64_t taken_ = 0;
   uint64_t done_ = 0;               // written or dropped

@@ -2,9 +2,13 @@
 
 #include <sys/mman.h>
 
+#include <algorithm>
 #include <cstring>
 #include <new>
+#include <optional>
 #include <utility>
+
+#include "server/store/disk_turns.h"
 
 namespace paddock::history {
 namespace {
@@ -35,12 +39,18 @@ char* PageWriter::room_for(size_t bytes) {
   return pages_.get() + used_;
 }
 
-Status PageWriter::write(store::File& file) {
+Status PageWriter::write(store::File& file, store::DiskTurns* turns, size_t piece_bytes) {
   const size_t bytes = whole_pages(used_);
   std::memset(pages_.get() + used_, 0, bytes - used_);
-  if (Status done = file.write_past_cache(first_, {pages_.get(), bytes}); !done.ok()) {
-    used_ = written_;
-    return done;
+  for (size_t at = 0; at < bytes;) {
+    const std::optional<size_t> piece = turns != nullptr ? turns->piece_bytes(piece_bytes) : std::nullopt;
+    const size_t count = std::min(piece.value_or(bytes), bytes - at);
+    const auto write_piece = [&] { return file.write_past_cache(first_ + at, {pages_.get() + at, count}); };
+    if (Status done = piece ? turns->in_turn(write_piece) : write_piece(); !done.ok()) {
+      used_ = written_;
+      return done;
+    }
+    at += count;
   }
   const size_t whole = used_ / kPageBytes * kPageBytes;
   written_ = used_ - whole;

@@ -21,8 +21,9 @@ class PageWriter {
   // Returns room for `bytes`. The caller writes there and passes the count to made().
   char* room_for(size_t bytes);
   void made(size_t bytes) { used_ += bytes; }
-  // Writes the bytes added since the last call. A failure discards them.
-  Status write(store::File& file);
+  // Writes the bytes added since the last call. A failure discards them. With `turns`, it yields to the log,
+  // and writes at least `piece_bytes` in each turn.
+  Status write(store::File& file, store::DiskTurns* turns = nullptr, size_t piece_bytes = 0);
 
  private:
   struct Free {

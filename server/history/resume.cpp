@@ -23,8 +23,9 @@ const char* why_not_resumable(const ResumePoint& end, const BaseInUse& base,
 
 std::optional<ResumePoint> start_of_log(const BaseInUse& base, const store::Recovered& recovered) {
   const bool is_new = base.number == 0 && recovered.checkpoint == Zxid{} && !recovered.from_zookeeper;
-  if (!is_new || recovered.tail.empty()) return std::nullopt;
-  const auto first = txn::decode_txn(recovered.tail.front().txn.view());
+  if (!is_new || (recovered.tail.empty() && !recovered.unloaded)) return std::nullopt;
+  const store::Append& oldest = recovered.unloaded ? recovered.unloaded->first : recovered.tail.front();
+  const auto first = txn::decode_txn(oldest.txn.view());
   // Clients take zxid 0 for "now".
   if (!first.ok() || first->zxid().value <= 1) return std::nullopt;
   return ResumePoint{Zxid{first->zxid().value - 1}, first->header.time_ms, base.number};

@@ -41,6 +41,7 @@ Result<std::unique_ptr<SegmentSet>> SegmentSet::open(store::Env& env, const Segm
                                                      OnNotice on_notice) {
   std::unique_ptr<SegmentSet> set(new SegmentSet(env, options, std::move(on_notice)));
   if (Status done = env.make_directories(options.directory); !done.ok()) return done.fault();
+  set->turns_ = env.turns_of(options.directory);
   if (Status done = set->remove_leftovers(); !done.ok()) return done.fault();
   if (Status done = set->open_segments(); !done.ok()) return done.fault();
   return set;
@@ -192,7 +193,7 @@ Result<StoredBlocks> SegmentSet::append(const Batches& batches) {
   uint64_t offset = growing_.bytes;
   uint64_t written = offset;
   const auto write = [&] {
-    Status done = writer_.write(*file_);
+    Status done = writer_.write(*file_, piece_bytes_ ? turns_ : nullptr, piece_bytes_.value_or(0));
     // The file has a part of a group, which sealing removes.
     if (!done.ok() && written > growing_.bytes) close_segment();
     written = offset;

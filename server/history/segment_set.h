@@ -67,6 +67,10 @@ class SegmentSet {
   // Writes some of the first batches, always whole groups, and returns how many. After a failure the caller
   // may pass the same batches again. Requires: `batches` ends with a whole group.
   Result<size_t> add(const Batches& batches);
+  // The next writes yield to the log, with pieces of at least this size. Empty: they do not yield.
+  void set_piece_bytes(std::optional<size_t> bytes) { piece_bytes_ = bytes; }
+  // Of the directory's device. It may be null.
+  store::DiskTurns* turns() const { return turns_; }
   // Makes the added batches durable.
   Status sync();
   // Seals the newest segment. The next batch starts a new one.
@@ -115,6 +119,8 @@ class SegmentSet {
   store::Env& env_;
   const SegmentSetOptions options_;
   const OnNotice on_notice_;
+  store::DiskTurns* turns_ = nullptr;  // fixed by open()
+  std::optional<size_t> piece_bytes_;
   std::optional<ResumePoint> resume_point_;
   std::optional<Zxid> reported_gap_;   // where the gap begins that was reported last
   std::unique_ptr<store::File> file_;  // of the newest segment, while it grows

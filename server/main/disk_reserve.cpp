@@ -29,17 +29,12 @@ int64_t DiskReserve::headroom(const DiskSpace& volume) const {
 }
 
 void DiskReserve::evaluate() {
-  constexpr size_t kBytesPerEntry = 70;
   constexpr int64_t kMinStepBytes = 128 << 10;
   constexpr int64_t kMaxStepBytes = 64 << 20;
   const DiskMonitor::Volumes volumes = monitor_.volumes();
-  const znode::State& state = replica_.state();
-  // A delta holds each node once, however often it was written.
-  const size_t tree_bytes =
-      static_cast<size_t>(state.tree().data_bytes()) + state.tree().node_count() * kBytesPerEntry;
   const store::StoreLoad load = store_.load();
-  const size_t queued = load.checkpoint_queue * std::min(settings_.replica.delta_bytes, tree_bytes);
-  const auto unwritten = static_cast<int64_t>(state.pending_delta_bytes() + queued);
+  const auto unwritten =
+      static_cast<int64_t>(replica_.unbuilt_delta_bytes() + store_.unwritten_delta_bytes());
   // Deltas pile up while the checkpoint waits for a merge, and each becomes garbage when it is written.
   garbage_bytes_ = std::max(static_cast<int64_t>(load.checkpoint_garbage_bytes), unwritten);
   const auto warning_level = [&](const DiskSpace& volume, int64_t coming_bytes) {
@@ -52,7 +47,14 @@ void DiskReserve::evaluate() {
     return static_cast<uint64_t>(
         std::max<int64_t>(0, volume.free_bytes - warning_level(volume, coming_bytes)));
   };
-  store_.set_spare_bytes(spare_on(volumes.data, unwritten), spare_on(volumes.log, 0));
+  const store::FreeBytes spare_data = spare_on(volumes.data, unwritten);
+  const store::FreeBytes spare_log = spare_on(volumes.log, 0);
+  store_.set_spare_bytes(spare_data, spare_log);
+  // An operator who has lowered paddock.checkpoint.tailBytes wants short starts.
+  const uint64_t for_tail = std::max<uint64_t>(
+      replica::DeltaRoom::kMinBytes, settings_.store.checkpoint_tail_bytes / replica::DeltaRoom::kLogFactor);
+  delta_room_ =
+      std::min({store::delta_room_on_disk(spare_data), store::delta_room_on_disk(spare_log), for_tail});
   free_bytes_ = volumes.data.known_free_bytes();
   if (const auto log = volumes.log.known_free_bytes())
     free_bytes_ = std::min(*log, free_bytes_.value_or(*log));

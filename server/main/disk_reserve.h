@@ -27,6 +27,7 @@ class DiskReserve {
   const DiskMonitor& monitor() const { return monitor_; }
   store::FreeBytes free_bytes() const { return free_bytes_; }  // on the volume that has least
   int64_t garbage_bytes() const { return garbage_bytes_; }     // of the checkpoint
+  size_t delta_room() const { return delta_room_; }            // store::delta_room_on_disk()
   void tick(Instant now);
   // This work is about to go to the log.
   void submitting(std::span<const store::LogWork> work);
@@ -45,6 +46,7 @@ class DiskReserve {
   bool is_low_ = false;
   store::FreeBytes free_bytes_;
   int64_t garbage_bytes_ = 0;
+  size_t delta_room_ = 0;
   uint64_t peak_free_bytes_ = 0;  // since the disk became low, or reclaim_if_filling() last acted
   int64_t bytes_until_measurement_ = 0;
   // The last request to give space back.

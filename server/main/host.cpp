@@ -21,6 +21,11 @@ constexpr int32_t kQuorumTimeoutMs = 1500;
 // In a row: among many clients, too, it happens that one append follows another.
 constexpr int kLoneAppends = 8;
 
+// The rest of initLimit is for opening the image.
+std::chrono::milliseconds image_patience(const zab::EngineOptions& options) {
+  return std::chrono::milliseconds(int64_t{options.tick_ms} * options.init_limit_ticks / 3);
+}
+
 }  // namespace
 
 Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Replica& replica,
@@ -33,6 +38,7 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
       audit_(audit),
       history_(history),
       disk_progress_(watchdog, history),
+      images_(io, replica, store, image_patience(settings.replica.engine), [this] { step(); }),
       io_threads_(io, settings.io_threads, std::chrono::microseconds(settings.idle_poll_us)),
       zookeeper_(settings.zookeeper, settings.clients, replica.session_host(), random,
                  {io, io_threads_, clock_, tick_due_, [this] { end_client_batch(); },
@@ -68,6 +74,16 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
     oracle_.emplace(io, settings_.peers->oracle_path,
                     [this](bool grants, Instant asked_at) { heed_oracle(grants, asked_at); });
   }
+}
+
+Status Host::replay() {
+  return store_.replay([this](std::span<const store::Append> records) {
+    clock_.next_batch();
+    memory_->begin_batch(now(), disk_reserve_.delta_room());
+    replica::HostWork work = replica_.replay(records, now());
+    memory_->note_work(work);
+    store_changes(work);
+  });
 }
 
 Status Host::start() {
@@ -203,24 +219,20 @@ void Host::heed_oracle(bool grants, Instant asked_at) {
 void Host::step() {
   clock_.next_batch();
   const Now begin = now();
-  memory_->begin_batch(begin);
+  memory_->begin_batch(begin, disk_reserve_.delta_room());
   replica::HostWork ready = replica_.take_ready(begin);
   memory_->note_work(ready);
   zookeeper::Output output = zookeeper_.service().take_output(begin);
   admin_.telemetry().applied(ready.peers.committed, begin.monotonic);
   if (peers_) peers_->carry_out(ready.peers);
+  // Before the work that ends a snapshot: they are of the state that it replaces.
+  store_changes(ready);
   if (history_ != nullptr) {
-    history_->take(std::move(ready.history), !ready.deltas.empty());
     if (peers_) history_->store_asked(ready.peers.disk);
     for (history::Query& question : output.questions) history_->ask(std::move(question));
   }
-  // Before the work that ends a snapshot: they are of the state that it replaces.
-  for (znode::Delta& delta : ready.deltas) {
-    admin_.note_delta(delta.applied);
-    store_.checkpoint(std::move(delta));
-  }
   submit(std::move(ready.peers.disk), ready.peers.committed);
-  if (peers_) peers_->pace_sync(store_, memory_->delays_writes(), memory_->is_overrun());
+  if (peers_) peers_->pace_sync(store_, memory_->delays_writes() || memory_->pauses_sync(), memory_->is_overrun());
   if (reconfiguration_) {
     for (const zab::MembershipChanged& changed : ready.configs) reconfiguration_->apply(changed);
   }
@@ -231,7 +243,7 @@ void Host::step() {
   clients_.flush();
   for (const auto& port : ports_) port->flush();
   for (const store::HistoryRead& read : ready.peers.history_reads) store_.read_history(read);
-  for (const store::SnapshotRead& read : ready.peers.snapshot_reads) store_.read_snapshot(read);
+  for (const store::SnapshotRead& read : ready.peers.snapshot_reads) images_.read(read);
   admin_.take(ready, output);
   if (replica_.wants_turn() && !std::exchange(turn_posted_, true)) {
     boost::asio::post(io_, [this] {
@@ -249,6 +261,15 @@ void Host::step() {
   admin_.telemetry().batch_ended(ready, output, begin.monotonic);
   if (peers_) arm_engine_timer();
   end_if_drained();
+}
+
+// The history comes first, because it holds the checkpoint back until its batches are durable.
+void Host::store_changes(replica::HostWork& work) {
+  if (history_ != nullptr) history_->take(std::move(work.history), !work.deltas.empty());
+  for (znode::Delta& delta : work.deltas) {
+    admin_.note_delta(delta.applied);
+    store_.checkpoint(std::move(delta));
+  }
 }
 
 void Host::submit(std::vector<store::LogWork> work, Zxid committed) {

@@ -29,6 +29,7 @@
 #include "server/main/ensemble/peers.h"
 #include "server/main/ensemble/reconfiguration.h"
 #include "server/main/front_end_port.h"
+#include "server/main/image_opener.h"
 #include "server/main/memory_guard.h"
 #include "server/main/tree_saver.h"
 #include "server/net/threads/io_threads.h"
@@ -45,6 +46,8 @@ class Host {
   Host(boost::asio::io_context& io, const Settings& settings, replica::Replica& replica, store::Store& store,
        const DiskWatchdog& watchdog, AuditLog* audit, history::HistoryStore* history, const StartRecord& start, Random random);
 
+  // Applies the part of the recovered log that is not in memory. Call it before start().
+  Status replay();
   // Opens the ports, waits for those that an earlier process still has, and starts the clock. A fault names
   // the address.
   Status start();
@@ -82,6 +85,7 @@ class Host {
   void tick(Now now);
   void end_client_batch();
   void step();
+  void store_changes(replica::HostWork& work);
   void submit(std::vector<store::LogWork> work, Zxid committed);
   void heed_oracle(bool grants, Instant asked_at);
   void note_commit_point();
@@ -97,6 +101,7 @@ class Host {
   DiskReserve disk_reserve_{settings_, replica_, store_};
   BatchClock clock_;
   TreeSaver tree_saver_{io_, settings_.store.data_dir, replica_, store_, [this] { step(); }};
+  ImageOpener images_;
   net::IoThreads io_threads_;  // before its users
   Instant tick_due_;           // at the latest
   zookeeper::Port zookeeper_;

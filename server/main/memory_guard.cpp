@@ -13,10 +13,16 @@ namespace paddock {
 namespace {
 
 constexpr int64_t kHistoryPatienceMs = 1000;
+// A learner that catches up has no clients, so it can wait for the history much earlier.
+constexpr size_t kCatchUpHistoryBytes = 16 << 20;
 constexpr std::chrono::milliseconds kBacklogPoll{2};
 constexpr int64_t kNodeBytesInTree = 130;  // beside the path and the data
 // A deleted node takes this much in a delta, beside its path: its entry and its place in the sort.
 constexpr size_t kDeletionBytes = 72;
+
+int64_t memory_of(const znode::Tree& tree) {
+  return tree.data_bytes() + kNodeBytesInTree * static_cast<int64_t>(tree.node_count());
+}
 
 }  // namespace
 
@@ -34,20 +40,39 @@ void MemoryGuard::describe(reports::ServerReport& report) const {
     report.watches = {watch_bytes, static_cast<int64_t>(largest->watches)};
 }
 
-void MemoryGuard::begin_batch(Now now) {
+void MemoryGuard::begin_batch(Now now, size_t delta_disk_bytes) {
   if (parts_.etcd.has_port()) follow_etcd();
   measure(now.monotonic);
-  if (backlog_.has_deltas()) backlog_.deltas_left(parts_.store.unwritten_deltas());
-  // Rewriting a few nodes makes the log long while the delta stays small.
-  if (backlog_.uncovered_bytes() > max_backlog_bytes_ / 2) parts_.replica.cut_delta();
+  size_deltas(delta_disk_bytes);
   bool is_history_behind = false;
   if (parts_.history != nullptr) {
     const size_t held = parts_.history->memory_bytes();
     const size_t room = gauge_.history_room(static_cast<int64_t>(held));
     parts_.replica.set_history_memory(held, room);
+    parts_.history->set_sizes(static_cast<uint64_t>(memory_of(parts_.replica.state().tree())),
+                              room == SIZE_MAX ? UINT64_MAX : held + room);
+    pace_sync(held);
     is_history_behind = held > room && !parts_.history->is_left_behind();
   }
   pace_writes(is_history_behind, now);
+}
+
+// Only growth counts, so that a queue from before an election does not delay the failover.
+void MemoryGuard::pace_sync(size_t history_bytes) {
+  const bool is_syncing = !parts_.replica.serving() && parts_.replica.engine().status().sync_backlog_bytes();
+  if (!is_syncing) history_before_sync_ = history_bytes;
+  pauses_sync_ =
+      history_bytes > history_before_sync_ + kCatchUpHistoryBytes && parts_.history->can_catch_up();
+  if (pauses_sync_) arm_timer();
+}
+
+void MemoryGuard::size_deltas(size_t disk_bytes) {
+  size_t room = std::min({replica::DeltaRoom::kMaxBytes, delta_memory_bytes_, disk_bytes});
+  if (room < replica::DeltaRoom::kMinBytes) room = 0;
+  const size_t unwritten = parts_.store.unwritten_deltas();
+  parts_.replica.set_delta_room({room, unwritten > 0});
+  backlog_.note({unwritten, parts_.store.unwritten_delta_bytes(), parts_.replica.unbuilt_delta_bytes(), room,
+                 room * replica::DeltaRoom::kLogFactor});
 }
 
 // The engine sees only a hung log. The checkpoint can be on another disk.
@@ -60,7 +85,8 @@ void MemoryGuard::tick() {
 // that, they would take the leader for dead.
 bool MemoryGuard::is_overrun() const {
   if (!delays_writes_) return false;
-  return is_stuck_ || (backlog_.bytes() - backlog_.largest_delta_bytes()) / 2 > max_backlog_bytes_;
+  const size_t bytes = backlog_.bytes();
+  return is_stuck_ || (bytes - std::min(bytes, backlog_.largest_delta_bytes())) / 2 > max_backlog_bytes_;
 }
 
 void MemoryGuard::follow_etcd() {
@@ -74,16 +100,18 @@ void MemoryGuard::follow_etcd() {
 void MemoryGuard::measure(Instant now) {
   const size_t history_bytes = parts_.history != nullptr ? parts_.history->memory_bytes() : 0;
   const znode::Tree& tree = parts_.replica.state().tree();
-  const MemoryGauge::Contents contents{
-      tree.data_bytes() + kNodeBytesInTree * static_cast<int64_t>(tree.node_count()),
-      static_cast<int64_t>(history_bytes), parts_.etcd.has_keyspace(), reserve_for_ephemerals(tree),
-      static_cast<int64_t>(parts_.zookeeper.watch_bytes())};
+  const MemoryGauge::Contents contents{memory_of(tree), static_cast<int64_t>(history_bytes),
+                                       parts_.etcd.has_keyspace(), reserve_for_ephemerals(tree),
+                                       static_cast<int64_t>(parts_.zookeeper.watch_bytes())};
   if (!gauge_.update(now, contents)) return;
   max_backlog_bytes_ = MemoryBudget(gauge_.enforced_limit_bytes()).disk_backlog;
   parts_.replica.set_short_of_memory(gauge_.refuses_growth());
   parts_.zookeeper.limit_watches(gauge_.max_watches_per_connection(), gauge_.enforced_limit_bytes());
   if (parts_.history != nullptr && gauge_.must_drop_history()) parts_.history->drop_for_memory();
   share_free_memory();
+  const int64_t used_bytes = gauge_.committed_bytes() + gauge_.socket_bytes() + contents.history_bytes;
+  delta_memory_bytes_ =
+      delta_room(gauge_.limit_bytes(), used_bytes - static_cast<int64_t>(backlog_.delta_memory_bytes()));
   compactor_.check(gauge_.data_bytes() + contents.reserved_bytes, gauge_.limit_bytes());
 }
 
@@ -147,7 +175,7 @@ void MemoryGuard::arm_timer() {
 void MemoryGuard::note_work(const replica::HostWork& work) {
   for (const znode::Delta& delta : work.deltas) {
     const size_t bytes = delta.bytes + delta.entries.size() * sizeof(znode::Delta::Entry);
-    backlog_.delta_cut(bytes);
+    backlog_.delta_cut(delta.bytes, bytes);
     gauge_.note_written(bytes);
   }
   size_t bytes = 0;

@@ -1,8 +1,8 @@
 // MemoryGuard keeps the process below its memory limit while clients write. It tells the front ends when to
 // refuse growth (server/system/memory_gauge.h), gives the change history its room, and delays writes while
 // the disks are behind (server/system/memory_budget.h). Without a limit it does none of this. It also fits
-// the buffers of all ports and the cached child lists to the free memory, bounds ZooKeeper's watches, and
-// compacts the tree after deletions.
+// the checkpoint's deltas, the buffers of all ports and the cached child lists to the free memory, bounds
+// ZooKeeper's watches, and compacts the tree after deletions.
 //
 // Owner: Host. Threads: the loop thread.
 //
@@ -52,7 +52,8 @@ class MemoryGuard {
   // See MemoryGauge::set_configured_limit(). It applies from the next batch.
   void set_limit(int64_t bytes) { gauge_.set_configured_limit(bytes); }
   // Call them around Replica::take_ready(). The work must still be complete.
-  void begin_batch(Now now);
+  // `delta_disk_bytes`: the largest delta for which the disks have room.
+  void begin_batch(Now now, size_t delta_disk_bytes);
   void note_work(const replica::HostWork& work);
   void persisted(DiskSeq seq) { backlog_.persisted(seq); }
   // Only in an ensemble. A batch must follow.
@@ -61,13 +62,17 @@ class MemoryGuard {
   // A learner should read slowly from its leader, or not at all.
   bool delays_writes() const { return delays_writes_; }
   bool is_overrun() const;
+  // A learner that catches up should read slowly, because its change history lags.
+  bool pauses_sync() const { return pauses_sync_; }
   void describe(reports::ServerReport& report) const;
 
  private:
   void follow_etcd();
   void measure(Instant now);
   void share_free_memory();
+  void size_deltas(size_t disk_bytes);
   int64_t reserve_for_ephemerals(const znode::Tree& tree);
+  void pace_sync(size_t history_bytes);
   void pace_writes(bool is_history_behind, Now now);
   void arm_timer();
 
@@ -76,12 +81,15 @@ class MemoryGuard {
   TreeCompactor compactor_{parts_.io, parts_.replica};
   DiskBacklog backlog_;
   size_t max_backlog_bytes_ = SIZE_MAX;
-  size_t etcd_bytes_ = 0;  // its buffers, at the last batch
+  size_t delta_memory_bytes_ = 0;  // the largest delta for which the memory has room
+  size_t etcd_bytes_ = 0;          // its buffers, at the last batch
   size_t sampled_ephemerals_ = 0;
   size_t mean_path_bytes_ = 0;  // of those
   bool delays_writes_ = false;
-  bool is_stuck_ = false;     // see invariant 3
-  Instant history_deadline_;  // while writes wait
+  bool pauses_sync_ = false;
+  size_t history_before_sync_ = 0;  // its memory
+  bool is_stuck_ = false;           // see invariant 3
+  Instant history_deadline_;        // while writes wait
   boost::asio::steady_timer timer_;
   bool is_timer_armed_ = false;
 };

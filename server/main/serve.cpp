@@ -274,6 +274,7 @@ void open_store(Run& run) {
   expect_memory(stored_tree_bytes(settings.store.data_dir));
   store::StoreOptions store_options = settings.store;
   store_options.repairs = true;
+  store_options.wal.max_tail_bytes = store::kShortTailBytes;
   store_options.retention_clock = [] { return std::chrono::steady_clock::now(); };
   store_options.epoch_start = recovery::epoch_start_of;
   store_options.replaces_missing_disk = std::exchange(origin.has_leader_offer, false);
@@ -325,13 +326,14 @@ void open_store(Run& run) {
     logging::info("data_taken_over", {{"from", "Apache ZooKeeper"},
                                       {"kept_as", settings.store.dirs().java().data + ".imported"}});
   }
+  const size_t replayed = recovered.tail.size() + (recovered.unloaded ? recovered.unloaded->count : 0);
   logging::info("recovered", {{"checkpoint", logging::hex(recovered.checkpoint.value)},
                               {"last_logged", logging::hex(recovered.last_logged.value)},
-                              {"replayed", recovered.tail.size()}});
+                              {"replayed", replayed}});
 
   run.awaits_disk = awaits_disk;
   run.store = std::move(*store);
-  run.start = {now().monotonic.ms() - began.ms(), static_cast<int64_t>(recovered.tail.size()),
+  run.start = {now().monotonic.ms() - began.ms(), static_cast<int64_t>(replayed),
                ignored_members(settings, state, recovered)};
 }
 
@@ -362,6 +364,8 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
       refuse(kUnexpected, note_etcd_peer(settings.store.data_dir, address), audit);
     });
   }
+
+  if (const Status replayed = loop.replay(); !replayed) refuse(kBadDataDirectory, replayed.fault(), audit);
 
   MemoryTrimmer trimmer(io, replica);
   run.ports.release();

@@ -114,6 +114,7 @@ void Core::take(const zab::Committed& decided, Now now) {
   if (result.digest_mismatch) examine_state(now);
   are_guards_due_ = are_guards_due_ || result.digest_mismatch || server.is_state_suspect;
   machine.deltas().applied(decided.txn.size());
+  if (type == OpCode::reconfig) machine.deltas().reconfigured();
   front_ends.applied(*txn, origin, now);
 
   if (server.is_leader) leader.applied(header);

@@ -1,5 +1,11 @@
-// DeltaCutter: when what changed goes to the checkpoint: when it is much, or when the host asks because the
-// log has grown long. A delta is built a few entries at a time, so a cut holds nobody up.
+// DeltaCutter decides when the changes of the tree go to the checkpoint. A delta is built a few entries at a
+// time, so a cut holds nobody up.
+//
+// A delta is due after `bytes` of changes or 16 MiB of log. If the host has room for it (DeltaRoom), a busy
+// server waits longer: for that many surviving bytes, four times as much log, or 100,000 transactions, and
+// until the store has written the last delta. cut() and flush() never wait.
+//
+// Owner: StateMachine. Pure.
 //
 // Invariants
 // 1. A delta's zxid is that of a transaction in the log, or of the snapshot below it, never the (e,0) of a
@@ -7,18 +13,16 @@
 // 2. A delta is built faster than the next one grows: more entries a transaction than one changes as a rule.
 //    Once the next one is due, a transaction also builds entries in proportion to what it has changed.
 // 3. While another state is on its way no delta is cut: those before hold all of the old state, those after
-//    build on the new one. No batch that has the end of the snapshot has one of those after: it takes a commit, and
-//    nothing is committed before the end is durable.
+//    build on the new one. No batch that has the end of the snapshot has one of those after: it takes a
+//    commit, and nothing is committed before the end is durable.
 // 4. No delta is handed out that was completed after the state was found corrupt.
 #pragma once
 
-#include <algorithm>
 #include <optional>
-#include <utility>
 #include <vector>
 
-#include "protocol/base/check.h"
-#include "server/zab/log/commit_cache.h"
+#include "protocol/base/time.h"
+#include "server/replica/options.h"
 #include "znode/checkpoint/delta.h"
 #include "znode/state.h"
 
@@ -28,75 +32,48 @@ class DeltaCutter {
  public:
   // `state` must outlive the cutter, and is what the checkpoint holds. Changes count from here on, so that a
   // recovered log tail reaches the checkpoint too.
-  DeltaCutter(znode::State& state, size_t bytes) : state_(state), bytes_(bytes) { state.record_changes(true); }
+  DeltaCutter(znode::State& state, size_t bytes) : state_(state), bytes_(bytes) {
+    state.record_changes(true);
+  }
 
+  void set_room(DeltaRoom room) { room_ = room; }
   // A transaction of this size was applied.
-  void applied(size_t txn_bytes = 0) {
-    logged_bytes_ += txn_bytes + zab::kEntryOverheadBytes;
-    has_advanced_ = true;
-    const size_t pending = state_.pending_delta_bytes();
-    const size_t before = std::max(std::exchange(pending_bytes_, pending), bytes_);
-    if (state_.delta_begun()) {
-      build(kEntriesPerTransaction + (pending > before ? (pending - before) / kOverdueBytesPerEntry : 0));
-    } else if (may_cut() && pending > bytes_) {
-      state_.begin_delta();
-    } else if (logged_bytes_ > kMaxLoggedBytes) {
-      cut();
-    }
-  }
-  // The checkpoint is to move on, however little has changed. Rejected writes change nothing but fill the log.
-  void cut() {
-    if (!may_cut() || state_.delta_begun()) return;
-    if (std::exchange(has_advanced_, false) || state_.pending_delta_bytes() > 0) state_.begin_delta();
-  }
-  // All that is left, however little, and at once: before an epoch begins, and at the end.
-  void flush() {
-    has_advanced_ = false;
-    if (suspended_) return;
-    if (state_.delta_begun()) build(SIZE_MAX);
-    if (may_cut() && state_.pending_delta_bytes() > 0) add(state_.take_delta());
-  }
-  // The state is about to advance to `start`. It can change there without a transaction, in /zookeeper/config.
-  void begin_epoch(Zxid start) {
-    flush();
-    if (start > state_.last_applied()) epoch_ = {start, logged_zxid(state_.last_applied())};
+  void applied(size_t txn_bytes = 0);
+  // That transaction was a reconfiguration. A start holds the log from there on in memory.
+  void reconfigured() { is_cut_wanted_ = is_cut_wanted_ || room_.bytes > 0; }
+  // A nearly idle server stops waiting for a larger delta, which shortens its next start.
+  void tick(Instant now);
+  // The checkpoint is to move on, however little has changed. Rejected writes change nothing but fill the
+  // log.
+  void cut();
+  // All that is left, however little, and at once.
+  void flush();
+  // The same if little is left. Otherwise the next batches build it, so that a failover waits for no large
+  // delta.
+  void flush_soon();
+  bool is_flushing() const { return state_.delta_begun() || (is_cut_wanted_ && may_cut()); }
+  // The state is about to advance to `start`. It can change there without a transaction, in
+  // /zookeeper/config.
+  void begin_epoch(Zxid start);
+  // About the size of the changes that are in no whole delta yet.
+  size_t unbuilt_bytes() const {
+    return state_.surviving_delta_bytes() + (state_.delta_begun() ? open_bytes_ : 0);
   }
   // The zxid of the last delta. 0: none was cut for this state.
   Zxid last_cut() const { return last_cut_; }
   // While the tree is suspect, its changes stay out of the checkpoint.
   void hold(bool is_held) { is_held_ = is_held; }
   // Another state is on its way.
-  void suspend() {
-    flush();
-    suspended_ = true;
-  }
+  void suspend();
   // It is there, and is what the checkpoint holds. A reload keeps the log.
-  void restart(bool is_reload) {
-    if (!is_reload) epoch_ = {};
-    state_.record_changes(true);
-    suspended_ = has_advanced_ = false;
-    replaced_ = true;
-    last_cut_ = Zxid{};
-  }
+  void restart(bool is_reload);
   // It does not come.
   void resume() { suspended_ = false; }
-  // What is whole. Once per batch: a delta goes on without transactions, too. `snapshot_ends`: the disk's work of
-  // this batch has the end of a snapshot.
-  std::vector<znode::Delta> take(bool snapshot_ends = false) {
-    if (state_.delta_begun()) build(kEntriesPerBatch);
-    PADDOCK_CHECK(!snapshot_ends || !has_new_, "a delta of a state whose snapshot ends only now");
-    replaced_ = has_new_ = false;
-    return std::exchange(deltas_, {});
-  }
+  // What is whole. Once per batch: a delta goes on without transactions, too. `snapshot_ends`: the disk's
+  // work of this batch has the end of a snapshot.
+  std::vector<znode::Delta> take(bool snapshot_ends = false);
 
  private:
-  // A restart, and a learner that gets a snapshot, hold the log after the checkpoint in memory. Rewriting a
-  // few nodes makes that log long while the delta stays small.
-  static constexpr size_t kMaxLoggedBytes = 16 << 20;
-  static constexpr size_t kEntriesPerTransaction = 2;
-  static constexpr size_t kEntriesPerBatch = 100;
-  static constexpr size_t kOverdueBytesPerEntry = 64;  // less than any entry counts for
-
   struct EpochStart {
     Zxid zxid;
     Zxid previous;  // where the log ended
@@ -105,28 +82,32 @@ class DeltaCutter {
   // Invariant 1.
   Zxid logged_zxid(Zxid applied) const { return applied == epoch_.zxid ? epoch_.previous : applied; }
   bool may_cut() const { return !suspended_ && !is_held_ && !state_.is_corrupt(); }
-  void build(size_t entries) {
-    if (std::optional<znode::Delta> whole = state_.build_delta(entries)) add(std::move(*whole));
-  }
-  void add(znode::Delta delta) {
-    if (state_.is_corrupt()) return;
-    delta.applied = logged_zxid(delta.applied);
-    last_cut_ = delta.applied;
-    deltas_.push_back(std::move(delta));
-    has_new_ = replaced_;
-    logged_bytes_ = 0;
-  }
+  bool may_wait() const;
+  void cut_if_due();
+  void begin();
+  void build(size_t entries);
 
   znode::State& state_;
   const size_t bytes_;
+  DeltaRoom room_;
   std::vector<znode::Delta> deltas_;
   Zxid last_cut_;
   EpochStart epoch_;
-  size_t logged_bytes_ = 0;   // since the last delta
+  // Of the delta that is being built. Another epoch can begin before it is whole.
+  Zxid open_zxid_;
+  size_t open_bytes_ = 0;
+  // Since the last delta
+  size_t logged_bytes_ = 0;
+  size_t logged_txns_ = 0;
   size_t pending_bytes_ = 0;  // after the last transaction
+  // The log's traffic is judged once per period.
+  std::optional<Instant> period_end_;
+  size_t period_bytes_ = 0;
+  bool is_quiet_ = false;
   bool suspended_ = false;
   bool is_held_ = false;
-  bool has_advanced_ = false;  // a transaction was applied since the last cut() or flush()
+  bool is_cut_wanted_ = false;  // as soon as no delta is being built
+  bool has_advanced_ = false;   // a transaction was applied since the last cut() or flush()
   // Of this batch
   bool replaced_ = false;  // another state has come
   bool has_new_ = false;   // a delta of it was cut

@@ -17,6 +17,17 @@ struct HistoryOptions {
   std::optional<history::ResumePoint> kept;
 };
 
+// A larger delta writes fewer bytes, because it holds each node once and skips short-lived ones. It needs
+// memory and disk space, which only the host knows.
+struct DeltaRoom {
+  static constexpr size_t kMinBytes = 4 << 20;  // less counts as none
+  static constexpr size_t kMaxBytes = 64 << 20;
+  static constexpr size_t kLogFactor = 4;  // the log of a delta may be so many times `bytes`
+
+  size_t bytes = 0;            // of surviving changes; 0: ReplicaOptions::delta_bytes applies
+  bool is_store_busy = false;  // a delta is unwritten
+};
+
 struct ReplicaOptions {
   zab::EngineOptions engine;
   int32_t tick_ms = 3000;
@@ -25,8 +36,8 @@ struct ReplicaOptions {
   size_t write_window_bytes = 4 << 20;
   int64_t container_check_interval_ms = 60000;
   int32_t container_max_per_minute = 10000;
-  // A delta for the checkpoint is cut when about this much has changed. It is in memory three times while it
-  // is written.
+  // A delta for the checkpoint is cut when about this much has changed, unless the host has room for a larger
+  // one (DeltaRoom).
   size_t delta_bytes = 4 << 20;
   std::optional<HistoryOptions> history;
   bool audit = false;           // HostWork::audit is filled

@@ -68,6 +68,7 @@ void Replica::tick(Now now) {
   core_->activity.ticked = now;
   core_->wake_guards();
   core_->activity.load.tick(now.monotonic);
+  core_->machine.deltas().tick(now.monotonic);
   core_->sessions.front_end().tick(now);
   if (core_->server.is_leader && !is_draining_) core_->leader.tick(now);
   core_->front_ends.tick(now);
@@ -132,6 +133,24 @@ void Replica::cut_delta() {
   core_->machine.deltas().cut();
 }
 
+void Replica::set_delta_room(DeltaRoom room) {
+  core_->machine.deltas().set_room(room);
+}
+
+size_t Replica::unbuilt_delta_bytes() const {
+  return core_->machine.deltas().unbuilt_bytes();
+}
+
+HostWork Replica::replay(std::span<const store::Append> records, Now now) {
+  Core& core = *core_;
+  if (history::Recorder* const recorder = core.machine.recorder()) recorder->observe(now, /*is_live=*/false);
+  core.front_ends.update(now);
+  for (const store::Append& record : records) core.process(zab::Committed{record.zxid, record.txn}, now);
+  HostWork work;
+  take_changes(work);
+  return work;
+}
+
 bool Replica::restore(std::unique_ptr<znode::State> snapshot, Zxid newest, RestoreOptions options) {
   if (core_->restore.busy()) return false;
   core_->restore.begin(std::move(snapshot), newest, std::move(options));
@@ -173,6 +192,16 @@ void Replica::process_sequence(zab::Ready& work, Now now) {
   }
 }
 
+void Replica::take_changes(HostWork& work) {
+  work.deltas = core_->machine.deltas().take(std::ranges::any_of(work.peers.disk, [](const store::LogWork& each) {
+    return std::holds_alternative<store::SnapshotEnd>(each);
+  }));
+  if (history::Recorder* const recorder = core_->machine.recorder()) {
+    if (!work.deltas.empty()) recorder->cut();
+    work.history = recorder->take();
+  }
+}
+
 HostWork Replica::take_ready(Now now) {
   Core& core = *core_;
   PADDOCK_CHECK(core.sessions.is_attached(), "the replica has no session front end");
@@ -195,14 +224,8 @@ HostWork Replica::take_ready(Now now) {
   core.sessions.watches().work();
   note_writes(work.peers, core.activity.write_times, now);
 
-  if (is_draining_ && !has_outstanding_requests()) core.machine.deltas().flush();
-  work.deltas = core.machine.deltas().take(std::ranges::any_of(work.peers.disk, [](const store::LogWork& each) {
-    return std::holds_alternative<store::SnapshotEnd>(each);
-  }));
-  if (recorder != nullptr) {
-    if (!work.deltas.empty()) recorder->cut();
-    work.history = recorder->take();
-  }
+  if (is_draining_ && !has_outstanding_requests()) core.machine.deltas().flush_soon();
+  take_changes(work);
   work.configs = std::exchange(core.configs, {});
   work.remarks = std::exchange(core.remarks, {});
   for (znode::QuotaExcess& excess : core.leader.writes().take_excesses()) work.remarks.emplace_back(std::move(excess));
@@ -246,7 +269,8 @@ bool Replica::has_outstanding_requests() const {
 }
 
 bool Replica::idle() const {
-  return !has_outstanding_requests() && !(hands_over_ && core_->server.has_leader);
+  return !has_outstanding_requests() && !(hands_over_ && core_->server.has_leader) &&
+         !(is_draining_ && core_->machine.deltas().is_flushing());
 }
 
 // --- Status

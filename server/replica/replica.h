@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -91,6 +92,13 @@ class Replica {
   znode::StateCheck::Result check_state(znode::StateCheck& check, size_t bytes, Now now);
   // The log has grown long. One of the next batches has a delta, however little has changed.
   void cut_delta();
+  // It applies until the next call.
+  void set_delta_room(DeltaRoom room);
+  // About the size of the changes that no HostWork has had in a delta yet.
+  size_t unbuilt_delta_bytes() const;
+  // Applies the next records of store::Recovered::unloaded. The work has only deltas and history.
+  // Requires: all of them are applied before the first take_ready().
+  HostWork replay(std::span<const store::Append> records, Now now);
   // Replaces the tree of the whole ensemble by that of `snapshot`, and ends all sessions (restore_step.h).
   // `newest`: the highest zxid in it. HostWork::restored has the result. False: a restore is in progress.
   [[nodiscard]] bool restore(std::unique_ptr<znode::State> snapshot, Zxid newest, RestoreOptions options = {});
@@ -127,6 +135,7 @@ class Replica {
   bool is_replacing_state() const;
 
  private:
+  void take_changes(HostWork& work);
   void process_sequence(zab::Ready& work, Now now);
   bool has_outstanding_requests() const;
 

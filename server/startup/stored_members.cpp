@@ -71,7 +71,9 @@ std::string describe_members_on_disk(const Settings& settings) {
   if (survey->java.has_data) return describe_imported_members(settings);
   if (!survey->data.has(store::kFormatFile)) return {};
   znode::State state(settings.znode);
-  auto opened = store::open_store_for_tool(scratch, settings.store, state);
+  store::StoreOptions options = settings.store;
+  options.wal.max_tail_bytes = store::kShortTailBytes;
+  auto opened = store::open_store_for_tool(scratch, options, state);
   if (!opened) return {};
   opened->recovered.copied = survey->is_copy;
   return describe_ignored_members(settings, state, opened->recovered);

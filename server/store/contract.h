@@ -140,6 +140,15 @@ struct SlowGroups {
 };
 
 // --- What a start finds.
+
+// The committed beginning of a long tail, which stays on the disk until it is replayed (Store::replay). It holds
+// no reconfiguration, so a search for those needs only Recovered::tail.
+struct UnloadedTail {
+  Append first;  // the record after the checkpoint
+  Zxid last;
+  size_t count = 0;
+};
+
 struct Recovered {
   Epochs epochs;
   Zxid checkpoint;           // applied zxid of the state that was loaded
@@ -159,6 +168,8 @@ struct Recovered {
   // point as it was noted. Apache ZooKeeper's snapshots can contain transactions that were never committed.
   std::optional<Zxid> confirmed = {};
   bool has_seen_data = false;  // while it was empty, this server heard of a voter with data
+  // If it is set, `tail` begins after it. Only with WalOptions::max_tail_bytes.
+  std::optional<UnloadedTail> unloaded = {};
 };
 
 }  // namespace paddock::store

@@ -10,8 +10,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <map>
+#include <mutex>
 
 #include "protocol/config/owned_files.h"
+#include "server/store/disk_turns.h"
 
 namespace paddock::store {
 namespace {
@@ -243,6 +246,13 @@ class PosixEnv final : public Env {
     return errno_fault("lock", path);
   }
 
+  DiskTurns* turns_of(const std::string& path) override {
+    struct stat status;
+    if (::stat(path.c_str(), &status) != 0) return nullptr;
+    const std::lock_guard lock(mutex_);
+    return &turns_[status.st_dev];
+  }
+
  private:
   static Status is_directory(const std::string& path) {
     struct stat status;
@@ -250,6 +260,9 @@ class PosixEnv final : public Env {
     if (!S_ISDIR(status.st_mode)) return make_fault("{}: is not a directory", path);
     return ok_status();
   }
+
+  std::mutex mutex_;  // guards turns_
+  std::map<dev_t, DiskTurns> turns_;
 };
 
 }  // namespace

@@ -15,6 +15,8 @@
 
 namespace paddock::store {
 
+class DiskTurns;
+
 class File {
  public:
   virtual ~File() = default;
@@ -61,6 +63,8 @@ class Env {
   virtual Status sync_directory(const std::string& path) = 0;
   // An exclusive lock held while the returned object lives. FaultKind::locked if another process holds it.
   virtual Result<std::unique_ptr<File>> lock(const std::string& path) = 0;
+  // Those of the device that holds `path`, valid as long as this Env. Null: writers need no order there.
+  virtual DiskTurns* turns_of(const std::string& /*path*/) { return nullptr; }
 };
 
 // The fault of a failed system call. `what` completes "cannot".

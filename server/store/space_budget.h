@@ -63,6 +63,12 @@ inline uint64_t garbage_limit(FreeBytes free, uint64_t delta_bytes) {
   return std::max(*free / 2, delta_bytes * 3 / 2) - delta_bytes;
 }
 
+// The size up to which a delta may grow (replica::DeltaRoom). `spare`: the free space above the reserve and
+// its margin, on the volume that has least. garbage_limit() leaves room only for a small delta below 512 MiB.
+inline uint64_t delta_room_on_disk(FreeBytes spare) {
+  return spare.value_or(UINT64_MAX) < (512 << 20) ? 0 : Share{1, 32}.of(spare);
+}
+
 // paddock.diskReserveMiB. The log needs two new segments, and a large tree needs as much again for merges.
 inline int64_t default_reserve(int64_t volume_bytes, int64_t tree_bytes) {
   return std::min(std::clamp(tree_bytes, volume_bytes / 12, volume_bytes / 6), int64_t{512} << 20);

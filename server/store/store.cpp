@@ -7,6 +7,7 @@
 #include "server/store/fatal.h"
 #include "server/store/log/log_thread.h"
 #include "server/store/log/spare_segment.h"
+#include "server/store/log/wal_tail.h"
 #include "server/store/read_thread.h"
 #include "server/store/scrub/store_parts.h"
 #include "server/store/store_opening.h"
@@ -91,6 +92,8 @@ struct Store::Impl {
   const StoreLocks locks;
   const std::function<void()> data_offered;
   bool drops_work = false;
+  std::optional<UnloadedTail> unloaded;
+  std::vector<Segment> recovered_segments;  // until replay()
   Fatal fatal;
   LogPins pins;
   SpareSegment spare;
@@ -117,8 +120,16 @@ Result<std::unique_ptr<Store>> Store::open(Env& env, const StoreOptions& options
   if (!opened.ok()) return opened.fault();
   recovered = std::move(opened->recovered);
   if (!opened->repaired.empty()) ledger->note_repaired_at_once(StoredPart::startup, {opened->repaired});
-  return std::unique_ptr<Store>(new Store(
-      std::make_unique<Impl>(env, hooked, std::move(*opened), std::move(events), std::move(ledger))));
+  std::vector<Segment> segments = recovered.unloaded ? opened->wal->segments() : std::vector<Segment>();
+  auto impl = std::make_unique<Impl>(env, hooked, std::move(*opened), std::move(events), std::move(ledger));
+  impl->unloaded = recovered.unloaded;
+  impl->recovered_segments = std::move(segments);
+  return std::unique_ptr<Store>(new Store(std::move(impl)));
+}
+
+Status Store::replay(const std::function<void(std::span<const Append>)>& take) {
+  const std::optional<UnloadedTail> tail = std::exchange(impl_->unloaded, std::nullopt);
+  return tail ? read_unloaded(impl_->disk, std::exchange(impl_->recovered_segments, {}), *tail, take) : ok_status();
 }
 
 void Store::submit(std::vector<LogWork> work, CommitPoint commit, bool may_wait) {
@@ -198,6 +209,10 @@ bool Store::wants_delta() const {
 
 size_t Store::unwritten_deltas() const {
   return impl_->checkpoint.unwritten();
+}
+
+uint64_t Store::unwritten_delta_bytes() const {
+  return impl_->checkpoint.unwritten_bytes();
 }
 
 Summary Store::sync_times() const {

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -101,6 +102,10 @@ class Store {
   // Finishes the submitted work, flushes the checkpoint and joins the threads.
   ~Store();
 
+  // Passes the records of Recovered::unloaded, if there are any, to `take` in pieces. `take` may call
+  // checkpoint(). Requires: it is called once, before submit().
+  Status replay(const std::function<void(std::span<const Append>)>& take);
+
   // Writes `work` in order, as one group. `commit` is the current commit point. Without work, it is recorded
   // with the next group, or after 100 ms without one. `may_wait`: the caller is idle, and may write itself.
   void submit(std::vector<LogWork> work, CommitPoint commit, bool may_wait = false);
@@ -113,6 +118,8 @@ class Store {
   bool wants_delta() const;
   // StoreLoad::checkpoint_queue, without a lock.
   size_t unwritten_deltas() const;
+  // Their keys and values, without the part that a table has already taken.
+  uint64_t unwritten_delta_bytes() const;
 
   // Each read gets one event, unless a SnapshotEnd is submitted first. Reads of one snapshot are answered in
   // order, and show the state at its first read, unless they are for a learner.

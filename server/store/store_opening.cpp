@@ -289,11 +289,12 @@ class StoreOpener {
   Status open_log(WalContents& log) {
     const std::string directory = wal_directory(store_, opened_.base.number);
     const Zxid applied = opened_.recovered.checkpoint;
-    auto wal = Wal::open(env_, directory, options_.wal, applied, log);
+    WalOptions options = options_.wal;
+    if (survey_.java.has_data) options.max_tail_bytes = SIZE_MAX;  // examine() compares the two logs
+    auto wal = Wal::open(env_, directory, options, applied, log);
     if (!wal && is_corruption(wal.fault()) && can_discard_old_segments()) {
-      WalOptions tolerant = options_.wal;
-      tolerant.discards_obsolete = true;
-      wal = Wal::open(env_, directory, tolerant, applied, log);
+      options.discards_obsolete = true;
+      wal = Wal::open(env_, directory, options, applied, log);
       opened_.repaired = log.discarded;
     }
     if (!wal) return wal.fault();
@@ -345,6 +346,7 @@ class StoreOpener {
       recovered.confirmed = log.commit_point;
     recovered.last_logged = opened_.wal->last();
     recovered.tail = std::move(log.records);
+    recovered.unloaded = std::move(log.unloaded);
     recovered.empty = recovered.last_logged == Zxid{} && recovered.epochs == Epochs{};
     auto lineage = read_lineage(env_, store_.data, recovered.epochs.current);
     if (!lineage) return lineage.fault();
@@ -451,7 +453,9 @@ Result<OpenedStore> open_store_for_tool(Env& env, const StoreOptions& options, z
 StartPlan rehearse_start(Env& scratch, const StoreOptions& options, const znode::Options& tree,
                          bool is_running, const std::optional<StoreDirectories>& store) {
   znode::State state(tree);
-  return StoreOpener(scratch, options, state, store.value_or(options.dirs().store()), /*is_tool=*/false)
+  StoreOptions without_tail = options;
+  without_tail.wal.max_tail_bytes = kShortTailBytes;
+  return StoreOpener(scratch, without_tail, state, store.value_or(options.dirs().store()), /*is_tool=*/false)
       .rehearse(is_running);
 }
 

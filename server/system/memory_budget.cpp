@@ -62,27 +62,54 @@ size_t list_cache_budget(int64_t limit_bytes, int64_t other_bytes) {
   return static_cast<size_t>(std::max(free_bytes, limit_bytes / 64));
 }
 
+size_t delta_room(int64_t limit_bytes, int64_t other_bytes) {
+  if (limit_bytes == 0) return SIZE_MAX;
+  const int64_t free_bytes = room_below(memory_levels::kEtcdWarning, limit_bytes, other_bytes);
+  return static_cast<size_t>(std::clamp<int64_t>(free_bytes / 6, 0, limit_bytes / 16));
+}
+
 void DiskBacklog::logged(DiskSeq seq, size_t bytes) {
   groups_.emplace_back(seq, bytes);
-  bytes_ += bytes;
-  uncovered_bytes_ += bytes;
+  log_bytes_ += bytes;
+  if (!deltas_.empty()) stalled_bytes_ += bytes;
 }
 
 void DiskBacklog::persisted(DiskSeq seq) {
   for (; !groups_.empty() && groups_.front().first <= seq; groups_.pop_front())
-    bytes_ -= groups_.front().second;
+    log_bytes_ -= groups_.front().second;
 }
 
-void DiskBacklog::delta_cut(size_t bytes) {
-  bytes_ += deltas_.emplace_back(std::max(bytes, std::exchange(uncovered_bytes_, 0)));
+void DiskBacklog::delta_cut(size_t content_bytes, size_t memory_bytes) {
+  deltas_.push_back({content_bytes, memory_bytes});
+  content_bytes_ += content_bytes;
+  delta_bytes_ += memory_bytes;
+  checkpoint_.unwritten_bytes += content_bytes;
+  checkpoint_.uncut_bytes = 0;
+}
+
+void DiskBacklog::note(const Checkpoint& checkpoint) {
+  if (checkpoint.unwritten_bytes < checkpoint_.unwritten_bytes ||
+      checkpoint.unwritten_deltas < deltas_.size())
+    stalled_bytes_ = 0;
+  checkpoint_ = checkpoint;
+  for (; deltas_.size() > checkpoint.unwritten_deltas; deltas_.pop_front()) {
+    content_bytes_ -= deltas_.front().content_bytes;
+    delta_bytes_ -= deltas_.front().memory_bytes;
+  }
+}
+
+size_t DiskBacklog::bytes() const {
+  if (deltas_.empty()) return log_bytes_;
+  const size_t stalled = stalled_bytes_ - std::min(stalled_bytes_, checkpoint_.log_room_bytes);
+  // Without room, deltas are cut although one is unwritten, and a part of one frees no memory for the next.
+  if (checkpoint_.room_bytes == 0) return log_bytes_ + std::max(delta_bytes_, stalled);
+  const size_t written = content_bytes_ - std::min(content_bytes_, checkpoint_.unwritten_bytes);
+  const size_t waiting = delta_bytes_ - written + checkpoint_.uncut_bytes;
+  return log_bytes_ + std::max(waiting - std::min(waiting, 2 * checkpoint_.room_bytes), stalled);
 }
 
 size_t DiskBacklog::largest_delta_bytes() const {
-  return deltas_.empty() ? 0 : std::ranges::max(deltas_);
-}
-
-void DiskBacklog::deltas_left(size_t unwritten) {
-  for (; deltas_.size() > unwritten; deltas_.pop_front()) bytes_ -= deltas_.front();
+  return deltas_.empty() ? 0 : std::ranges::max(deltas_, {}, &Delta::memory_bytes).memory_bytes;
 }
 
 }  // namespace paddock

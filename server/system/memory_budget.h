@@ -18,7 +18,7 @@ struct MemoryBudget {
   explicit MemoryBudget(int64_t limit_bytes);
 
   size_t disk_backlog;   // DiskBacklog
-  size_t delta;          // one delta of the checkpoint
+  size_t delta;          // one delta of the checkpoint, if no memory is free
   size_t write_window;   // the writes in flight of this server's clients; the leader's window is twice that
   size_t learner_queue;  // unsent packets. The learners share the bytes of a transaction
   size_t large_frames;   // large ZooKeeper requests that have a turn, until they are submitted
@@ -51,34 +51,56 @@ int64_t upload_room(int64_t limit_bytes, int64_t used_bytes);
 // `other_bytes`: all other memory in use. SIZE_MAX without a limit.
 size_t list_cache_budget(int64_t limit_bytes, int64_t other_bytes);
 
-// Counts the transactions and deltas that are in memory because a disk has not taken them. A delta counts at
-// least as much as the log that it covers, because a restart would hold that log in memory.
+// The size up to which a delta may grow in free memory (replica::DeltaRoom). Twice as much can be in memory,
+// and must not cause a warning. `other_bytes`: all memory in use, except deltas. SIZE_MAX without a limit.
+size_t delta_room(int64_t limit_bytes, int64_t other_bytes);
+
+// Counts the transactions and changes that are in memory because a disk has not taken them. A delta that is
+// being written counts less and less, so that writes can follow a slow disk instead of waiting for its end.
+// While the checkpoint stands still, the log counts too, or rewriting a few nodes would let it grow without
+// end.
 //
 // Owner: Host. Threads: the loop thread.
 class DiskBacklog {
  public:
-  // The memory of a transaction beside its bytes, in the log's queue or in a recovered log tail.
+  // The memory of a transaction beside its bytes, in the log's queue.
   static constexpr size_t kTxnOverheadBytes = 256;
 
   // Transactions of this size were handed to the log. `seq`: of the last one.
   void logged(DiskSeq seq, size_t bytes);
   void persisted(DiskSeq seq);
-  void delta_cut(size_t bytes);
-  // All but the newest `unwritten` deltas are written or void.
-  void deltas_left(size_t unwritten);
+  // `content_bytes`: its keys and values. `memory_bytes`: with their index.
+  void delta_cut(size_t content_bytes, size_t memory_bytes);
+  struct Checkpoint {
+    size_t unwritten_deltas = 0;  // all older ones are written or void
+    size_t unwritten_bytes = 0;   // of their content
+    size_t uncut_bytes = 0;       // the changes that wait for them
+    size_t room_bytes = 0;        // replica::DeltaRoom::bytes
+    size_t log_room_bytes = 0;    // the log between two deltas of that size
+  };
+  void note(const Checkpoint& checkpoint);
 
-  size_t bytes() const { return bytes_; }
+  // Without one delta and one set of changes of the size for which there is room.
+  size_t bytes() const;
+  size_t delta_memory_bytes() const { return delta_bytes_; }
   bool has_log() const { return !groups_.empty(); }
   bool has_deltas() const { return !deltas_.empty(); }
   size_t largest_delta_bytes() const;
-  // The log that no delta covers yet. It is not in bytes(), because no disk is behind with it.
-  size_t uncovered_bytes() const { return uncovered_bytes_; }
 
  private:
+  struct Delta {
+    size_t content_bytes;
+    size_t memory_bytes;
+  };
+
   std::deque<std::pair<DiskSeq, size_t>> groups_;
-  std::deque<size_t> deltas_;
-  size_t bytes_ = 0;
-  size_t uncovered_bytes_ = 0;
+  std::deque<Delta> deltas_;
+  size_t log_bytes_ = 0;
+  size_t stalled_bytes_ = 0;  // logged since an unwritten delta last made progress
+  // The sums of deltas_
+  size_t content_bytes_ = 0;
+  size_t delta_bytes_ = 0;
+  Checkpoint checkpoint_;
 };
 
 }  // namespace paddock

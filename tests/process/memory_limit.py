@@ -14,6 +14,7 @@ from harness.wire import Session, create_body, path_body, set_body
 LIMIT_MIB = 128
 LIMIT = {"paddock.maxMemoryMiB": LIMIT_MIB}
 VALUE = b"x" * 100_000
+TWO_CHECKPOINTS = 850  # overwrites; under this limit, a checkpoint is due after at most 32 MiB of log
 SYSTEM_ERROR = -1
 EPHEMERAL = 1
 
@@ -133,7 +134,7 @@ class MemoryLimit(cases.ServerCase):
         self.create_ten(session)
         self.slow.touch()
         with ThreadPoolExecutor() as pool:
-            writing = pool.submit(self.overwrite, session, 200)
+            writing = pool.submit(self.overwrite, session, TWO_CHECKPOINTS)
             try:
                 self.wait_for("a delayed write", lambda: int(server.metrics()["paddock_writes_delayed"]) > 0, 60)
                 self.assertEqual(self.session(server).call("exists", path_body("/n0"))[1], 0)
@@ -149,7 +150,7 @@ class MemoryLimit(cases.ServerCase):
         session = self.session(ensemble[others[0]])
         self.create_ten(session)
         (old.directory / "slow").touch()
-        self.overwrite(session, 100)
+        self.overwrite(session, TWO_CHECKPOINTS)
         self.assertIn(ensemble.wait_leader(others), others)
         ensemble.wait_for("a server that takes no clients", lambda: not old.mode())
         (old.directory / "slow").unlink()

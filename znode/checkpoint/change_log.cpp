@@ -19,11 +19,12 @@ void ChangeLog::record(bool on) {
   noted_.nodes.clear();
   noted_.removed = {};
   noted_.sessions.clear();
-  pending_bytes_ = 0;
+  pending_bytes_ = vanished_bytes_ = 0;
 }
 
-void ChangeLog::node_removed(NodeIndex node, std::string_view path) {
+void ChangeLog::node_removed(NodeIndex node, std::string_view path, size_t bytes) {
   if (!recording_) return;
+  if (noted_.nodes.contains(node)) vanished_bytes_ += bytes;
   noted_.nodes.erase(node);
   noted_.removed.add(node_key(path), std::nullopt);
   pending_bytes_ += kEntryBytes + path.size();
@@ -35,7 +36,7 @@ void ChangeLog::session_changed(int64_t session) {
 
 void ChangeLog::take(Changes& changes) {
   std::swap(changes, noted_);
-  pending_bytes_ = 0;
+  pending_bytes_ = vanished_bytes_ = 0;
 }
 
 }  // namespace paddock::znode

@@ -2,6 +2,7 @@
 // at the cut. A node that changes a thousand times is noted once.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <unordered_set>
@@ -25,11 +26,16 @@ class ChangeLog {
   void node_grew(size_t bytes) {
     if (recording_) pending_bytes_ += bytes;
   }
-  void node_removed(NodeIndex node, std::string_view path);
+  void node_shrank(size_t bytes) {
+    if (recording_) vanished_bytes_ += bytes;
+  }
+  // `bytes`: as for node_changed().
+  void node_removed(NodeIndex node, std::string_view path, size_t bytes);
   void session_changed(int64_t session);
 
-  // About the size of the delta to come.
+  // About the size of all that was noted, and of the part that the next delta will hold.
   size_t pending_bytes() const { return pending_bytes_; }
+  size_t surviving_bytes() const { return pending_bytes_ - std::min(pending_bytes_, vanished_bytes_); }
 
   struct Changes {
     NodeSet nodes;  // live
@@ -44,6 +50,7 @@ class ChangeLog {
  private:
   bool recording_ = false;
   size_t pending_bytes_ = 0;
+  size_t vanished_bytes_ = 0;  // of those
   Changes noted_;
 };
 

@@ -1,5 +1,6 @@
 #include "znode/checkpoint/delta_cut.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/base/check.h"
@@ -31,7 +32,11 @@ void DeltaCut::begin(ChangeLog& log, const SessionTable& sessions, Zxid applied,
 
 bool DeltaCut::proceed(const NodeStore& nodes, size_t entries) {
   PADDOCK_CHECK(open_, "no delta has been cut");
-  for (; entries > 0; --entries) {
+  // A hundred of the largest nodes would hold the caller up for a tenth of a second.
+  constexpr size_t kMinStepBytes = 1 << 20;
+  constexpr size_t kUsualEntryBytes = 4096;
+  const size_t step_bytes = std::max(kMinStepBytes, std::min(entries, SIZE_MAX / kUsualEntryBytes) * kUsualEntryBytes);
+  for (const size_t before = delta_.bytes; entries > 0 && delta_.bytes - before < step_bytes; --entries) {
     const NodeIndex node = changes_.nodes.pop();
     if (node == kNoNode) return true;
     add(nodes, node, nodes.tree().path(node));

@@ -43,6 +43,10 @@ size_t State::pending_delta_bytes() const {
   return impl_->nodes.changes().pending_bytes();
 }
 
+size_t State::surviving_delta_bytes() const {
+  return impl_->nodes.changes().surviving_bytes();
+}
+
 void State::begin_delta() {
   NodeStore& nodes = impl_->nodes;
   PADDOCK_CHECK(nodes.changes().is_recording(), "a delta is cut, and no changes were recorded");

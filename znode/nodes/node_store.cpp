@@ -50,7 +50,7 @@ void NodeStore::remove(NodeIndex node, std::string_view path) {
   const AclId list = tree_.acl(node);
   add_to_acl_hash(0 - hash_share(path, list));
   cut_.before_change(*this, node, path);
-  changes_.node_removed(node, path);
+  changes_.node_removed(node, path, kEntryOverhead + path.size() + tree_.data(node).size());
   tree_.remove(node);
   acls_.release(list);
 }
@@ -61,6 +61,7 @@ void NodeStore::set_data(NodeIndex node, std::string_view path, const jute::Buff
   note(node, path);
   tree_.set_data(node, path, data, stat);
   if (data.size() > before) changes_.node_grew(data.size() - before);
+  if (data.size() < before) changes_.node_shrank(before - data.size());
 }
 
 void NodeStore::set_stat(NodeIndex node, std::string_view path, const client::StatPersisted& stat) {

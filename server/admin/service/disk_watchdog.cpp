@@ -168,6 +168,7 @@ class WatchedEnv : public store::Env {
   }
   Result<bool> exists(const std::string& path) override { return disk_.exists(path); }
   Result<std::unique_ptr<store::File>> lock(const std::string& path) override { return disk_.lock(path); }
+  store::DiskTurns* turns_of(const std::string& path) override { return disk_.turns_of(path); }
 
  private:
   store::Env& disk_;

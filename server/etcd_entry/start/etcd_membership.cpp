@@ -107,6 +107,7 @@ std::string obstacle_to_forcing_again(const etcd_entry::Flags& flags,
   store::StoreOptions options;
   options.data_dir = member.current().data_dir;
   options.data_log_dir = member.current().log_dir;
+  options.wal.max_tail_bytes = store::kShortTailBytes;
   znode::State state(recovery::options_for_any_tree());
   const auto opened = store::open_store_for_tool(store::posix_env(), options, state);
   if (!opened) return "the data cannot be read: " + opened.fault().message;

@@ -40,7 +40,7 @@ struct Checkpoint::Impl {
 
   Status recover();
   Status read_state(znode::State& state) const;
-  Status add(znode::Delta delta);
+  Status add(znode::Delta delta, const OnDeltaProgress& on_progress = {});
   Status repeat_mark();
 
   Env& env;
@@ -84,10 +84,10 @@ Status Checkpoint::Impl::read_state(znode::State& state) const {
   return loaded.ok() ? loaded : make_fault(FaultKind::corrupt, "{}: {}", directory, loaded.fault().message);
 }
 
-Status Checkpoint::Impl::add(znode::Delta delta) {
+Status Checkpoint::Impl::add(znode::Delta delta, const OnDeltaProgress& on_progress) {
   const uint64_t bytes = delta.bytes;
   const TableCompression compression = compression_for(delta, tables.version().state_bytes, options);
-  if (Status done = tables.add(std::move(delta), compression); !done.ok()) return done;
+  if (Status done = tables.add(std::move(delta), compression, on_progress); !done.ok()) return done;
   merger.added(bytes);
   return ok_status();
 }
@@ -141,7 +141,7 @@ Result<bool> Checkpoint::load(znode::State& state, Zxid floor) {
   return true;
 }
 
-Status Checkpoint::write(znode::Delta delta) {
+Status Checkpoint::write(znode::Delta delta, const std::function<void(size_t)>& on_progress) {
   Impl& impl = *impl_;
   const std::lock_guard lock(impl.write_mutex);
   PADDOCK_CHECK(!impl.mark || delta.applied >= impl.mark->applied,
@@ -149,7 +149,7 @@ Status Checkpoint::write(znode::Delta delta) {
                 impl.mark->applied.value);
   const Mark mark{delta.applied, delta.checksum};
   delta.add(kMarkKey, encode_mark(mark));
-  if (Status done = impl.add(std::move(delta)); !done.ok()) return done;
+  if (Status done = impl.add(std::move(delta), on_progress); !done.ok()) return done;
   impl.mark = mark;
   return ok_status();
 }

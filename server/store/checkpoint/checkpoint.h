@@ -29,7 +29,7 @@ class Retention;
 class TableSet;
 
 struct CheckpointOptions {
-  size_t delta_bytes = 4 << 20;  // the usual size of a delta, to which the thresholds of merges are scaled
+  size_t delta_bytes = 4 << 20;  // a delta on a small volume, to which the thresholds of merges are scaled
   size_t max_tables = 512;       // a scan holds the index and one block of each table in memory
   size_t merge_width = 16;       // tables that are merged at once to lower their number
   SpaceGauge free_bytes = unknown_space;  // a small volume holds less garbage
@@ -57,7 +57,8 @@ class Checkpoint {
 
   // Writes the next delta atomically and durably. Waits if merges have fallen far behind.
   // Requires: load() was called, or the checkpoint was empty; deltas are consecutive.
-  Status write(znode::Delta delta);
+  // `on_progress` gets the number of further bytes of the delta that have gone into its table.
+  Status write(znode::Delta delta, const std::function<void(size_t)>& on_progress = {});
   // Writes a part of a state that the next write() completes. Requires: write() has not been called.
   Status fill(znode::Delta entries);
   // Returns when the merges that the writes so far have caused are complete.

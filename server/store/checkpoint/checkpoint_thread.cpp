@@ -39,6 +39,7 @@ void CheckpointThread::add(znode::Delta delta) {
   bool wake = false;
   ++unwritten_;
   ++added_;
+  unwritten_bytes_ += delta.bytes;
   {
     std::lock_guard guard(mutex_);
     queue_.push_back(std::move(delta));
@@ -51,6 +52,7 @@ void CheckpointThread::expect_base() {
   std::lock_guard guard(mutex_);
   ++expected_;
   unwritten_ -= queue_.size();
+  for (const znode::Delta& delta : queue_) unwritten_bytes_ -= delta.bytes;
   queue_.clear();
 }
 
@@ -205,7 +207,15 @@ void CheckpointThread::write(znode::Delta delta) {
   PADDOCK_CHECK(applied >= base_.zxid, "a delta at 0x{:x} is older than its base at 0x{:x}",
                 applied.value, base_.zxid.value);
   const auto start = std::chrono::steady_clock::now();
-  if (fatal_.met() || !fatal_.passed(checkpoint_->write(std::move(delta)))) return;
+  size_t rest = delta.bytes;
+  const auto note_progress = [&](size_t bytes) {
+    bytes = std::min(bytes, rest);
+    rest -= bytes;
+    unwritten_bytes_ -= bytes;
+    progress_ += bytes;
+  };
+  if (fatal_.met() || !fatal_.passed(checkpoint_->write(std::move(delta), note_progress))) return;
+  note_progress(rest);
   note_write_time(std::chrono::steady_clock::now() - start);
   applied_ = applied.value;
   measure();

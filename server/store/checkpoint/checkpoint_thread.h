@@ -81,6 +81,10 @@ class CheckpointThread {
   uint64_t fill_steps() const { return fill_steps_; }
   size_t unwritten() const { return unwritten_; }  // deltas
   uint64_t added() const { return added_; }        // deltas since the start
+  // The keys and values of the unwritten deltas that no table has taken yet.
+  uint64_t unwritten_bytes() const { return unwritten_bytes_; }
+  // Grows while a delta is being written.
+  uint64_t progress() const { return progress_; }
   Summary write_times_us() const;
 
  private:
@@ -130,6 +134,8 @@ class CheckpointThread {
   std::atomic<uint64_t> fill_steps_ = 0;
   std::atomic<uint64_t> added_ = 0;
   std::atomic<size_t> unwritten_ = 0;  // deltas
+  std::atomic<uint64_t> unwritten_bytes_ = 0;
+  std::atomic<uint64_t> progress_ = 0;
 
   std::thread thread_;  // last: it uses all above
 };

@@ -11,13 +11,15 @@
 #include <cstring>
 #include <utility>
 
+#include "server/store/disk_turns.h"
+
 namespace paddock::store {
 namespace {
 
 constexpr size_t kTableBlockBytes = 32 << 10;
 constexpr size_t kTableFooterBytes = 48;
 constexpr size_t kTableWriteBytes = 256 << 10;
-// A sync of the log may have to wait for a sync of a table, so that one must be short.
+// An idle log can wake up and then wait for a sync of a table, so that one must be short.
 constexpr uint64_t kTableSyncBytes = 8 << 20;
 // After a block that compresses poorly, this much is stored as it is before the next attempt.
 constexpr uint64_t kCompressionPauseBytes = 16 * kTableBlockBytes;
@@ -58,6 +60,7 @@ class TableOutput final : public leveldb::WritableFile {
     auto file = env.open(path, Env::Open::create);
     status_ = file.ok() ? (*file)->truncate(0) : file.fault();
     if (status_.ok()) file_ = std::move(*file);
+    turns_ = env.turns_of(path);
     buffer_.reserve(2 * kTableWriteBytes);
   }
   void finish() {
@@ -72,6 +75,7 @@ class TableOutput final : public leveldb::WritableFile {
     if (status_.ok() && written_ - synced_ >= kTableSyncBytes) {
       status_ = file_->sync_data();
       synced_ = written_;
+      written_back_ = written_ - written_ % File::kPageBytes;
     }
     return {};
   }
@@ -84,11 +88,24 @@ class TableOutput final : public leveldb::WritableFile {
     if (status_.ok() && !buffer_.empty()) status_ = file_->write_at(written_, buffer_);
     written_ += buffer_.size();
     buffer_.clear();
+    if (turns_ != nullptr) write_back_in_turns();
+  }
+  // Pieces end at page boundaries, so that no page is written twice.
+  void write_back_in_turns() {
+    while (status_.ok()) {
+      const std::optional<size_t> piece = turns_->piece_bytes();
+      if (!piece || written_ - written_back_ < *piece) return;
+      status_ = turns_->in_turn(
+          [&] { return file_->write_back(written_back_, *piece, File::WriteBack::complete); });
+      written_back_ += *piece;
+    }
   }
 
   std::unique_ptr<File> file_;
+  DiskTurns* turns_ = nullptr;
   std::string buffer_;
   uint64_t written_ = 0;
+  uint64_t written_back_ = 0;
   uint64_t synced_ = 0;
   Status status_ = ok_status();
 };

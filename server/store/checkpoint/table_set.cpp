@@ -208,9 +208,12 @@ TableWriter TableSet::new_table(TableCompression compression) {
 }
 
 Result<std::shared_ptr<Table>> TableSet::write_table(znode::Delta delta, uint64_t sequence,
-                                                     TableCompression compression) {
+                                                     TableCompression compression,
+                                                     const OnDeltaProgress& on_progress) {
   if (delta.entries.empty()) return std::shared_ptr<Table>();
   constexpr size_t kLookahead = 4;
+  constexpr size_t kProgressBytes = 64 << 10;
+  size_t unreported = 0;
   const znode::Delta consumed = std::move(delta);  // its memory is free before the manifest is synced
   const std::vector<const znode::Delta::Entry*> entries = newest_entries_by_key(consumed);
   TableWriter writer = new_table(compression);
@@ -223,14 +226,16 @@ Result<std::shared_ptr<Table>> TableSet::write_table(znode::Delta delta, uint64_
     }
     const uint64_t tag = make_tag(sequence, entry.value.has_value());
     if (Status done = writer.add(entry.key, tag, entry.value.value_or("")); !done.ok()) return done.fault();
+    unreported += entry.key.size() + entry.value.value_or("").size();
+    if (on_progress && unreported >= kProgressBytes) on_progress(std::exchange(unreported, 0));
   }
   return writer.finish();
 }
 
-Status TableSet::add(znode::Delta delta, TableCompression compression) {
+Status TableSet::add(znode::Delta delta, TableCompression compression, const OnDeltaProgress& on_progress) {
   if (Status done = take_over(); !done.ok()) return done;
   const uint64_t state_bytes = delta.state_bytes;
-  const auto table = write_table(std::move(delta), ++last_sequence_, compression);
+  const auto table = write_table(std::move(delta), ++last_sequence_, compression, on_progress);
   if (!table.ok()) return note(table.fault());
   if (!*table) return ok_status();
   written_bytes_ += (*table)->listed.file_bytes;

@@ -37,6 +37,9 @@ std::string table_path_in(const std::string& directory, uint64_t number);
 Result<std::string> current_manifest_name(Env& env, const std::string& directory);
 bool is_kept_manifest(std::string_view name);
 
+// Receives the number of further bytes of keys and values that have gone into a table.
+using OnDeltaProgress = std::function<void(size_t)>;
+
 class TableSet {
  public:
   struct Version {
@@ -74,7 +77,8 @@ class TableSet {
   uint64_t written_bytes() const { return written_bytes_; }
 
   // Adds the delta as a table, atomically and durably. Of its entries for one key, the last one counts.
-  Status add(znode::Delta delta, TableCompression compression = TableCompression::none);
+  Status add(znode::Delta delta, TableCompression compression = TableCompression::none,
+             const OnDeltaProgress& on_progress = {});
   TableWriter new_table(TableCompression compression = TableCompression::none);
   // Replaces `inputs` with `output`, which may be null, atomically and durably.
   Status replace(const Tables& inputs, std::shared_ptr<Table> output);
@@ -107,7 +111,8 @@ class TableSet {
  private:
   Status recover_logs(const Manifest& manifest);
   Result<std::shared_ptr<Table>> write_table(znode::Delta delta, uint64_t sequence,
-                                             TableCompression compression = TableCompression::none);
+                                             TableCompression compression = TableCompression::none,
+                                             const OnDeltaProgress& on_progress = {});
   Status commit(Version next);
   Status remove_unlisted();
   Status keep_manifest(const std::string& content);

@@ -21,6 +21,9 @@ constexpr size_t kGroupBytes = 4 << 20;
 constexpr std::chrono::milliseconds kCheckpointPatience{500};
 constexpr std::chrono::milliseconds kCheckpointPoll{2};
 
+// This much log before the checkpoint stays for learners that lag.
+constexpr uint64_t kKeptBeforeCheckpoint = 16 << 20;
+
 // If no thread can be started, the caller of get() does the work.
 constexpr std::launch kConcurrently = std::launch::async | std::launch::deferred;
 
@@ -41,6 +44,17 @@ void record_commit_point(EndRecord& record, Zxid commit) {
   LogExtent extent = record.latest();
   extent.commit = std::max(extent.commit, std::min(commit, extent.last));
   record.advance(extent);
+}
+
+// The log stays from the previous checkpoint on, unless that is far back: a start verifies all of it.
+Zxid purge_point(const Wal& wal, Zxid previous_checkpoint, Zxid checkpoint) {
+  const uint64_t kept_bytes = wal.bytes_above(checkpoint) + kKeptBeforeCheckpoint;
+  Zxid point = previous_checkpoint;
+  for (const Segment& segment : wal.segments()) {
+    if (segment.end.zxid > checkpoint || wal.bytes_above(segment.end.zxid) < kept_bytes) break;
+    point = std::max(point, segment.end.zxid);
+  }
+  return point;
 }
 
 }  // namespace
@@ -321,7 +335,8 @@ Status LogThread::write_notes(const Notes& notes) {
   if (Status done = wal_->append_group(group_, {notes.commit}, checkpoint); !done.ok()) return done;
   if (checkpoint > written_.checkpoint) {
     ++generation_;
-    if (Status done = wal_->purge(pins_.lowest(previous_checkpoint_)); !done.ok()) return done;
+    const Zxid keep_above = purge_point(*wal_, previous_checkpoint_, checkpoint);
+    if (Status done = wal_->purge(pins_.lowest(keep_above)); !done.ok()) return done;
     previous_checkpoint_ = checkpoint;
   }
   written_ = {notes.commit, checkpoint, base_.number};

@@ -8,6 +8,7 @@
 #include "server/store/directory/base.h"
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/layout.h"
+#include "server/store/disk_turns.h"
 #include "server/store/log/wal_segment.h"
 
 namespace paddock::store {
@@ -15,6 +16,13 @@ namespace {
 
 // Synced one by one: the disk is the log's in between.
 constexpr uint64_t kZeroPieceBytes = 1 << 20;
+
+Status write_back_in_turns(DiskTurns& turns, File& file, uint64_t from, uint64_t to) {
+  Status done = ok_status();
+  for (auto piece = turns.piece_bytes(); piece && from < to && done.ok(); from += *piece)
+    done = turns.in_turn([&] { return file.write_back(from, *piece, File::WriteBack::complete); });
+  return done;
+}
 
 }  // namespace
 
@@ -93,10 +101,14 @@ Result<bool> SpareSegment::fill() {
   auto file = env_.open(path_, Env::Open::create_new);
   if (!file.ok()) return file.fault();
   if (Status done = (*file)->preallocate(bytes_); !done.ok()) return done.fault();
+  DiskTurns* const turns = env_.turns_of(directory_);
   for (uint64_t at = 0; at < bytes_; at += kZeroPieceBytes) {
     if (stopping()) return false;
     const uint64_t end = std::min(at + kZeroPieceBytes, bytes_);
     if (Status done = write_zeros(**file, at, end); !done.ok()) return done.fault();
+    if (turns != nullptr) {
+      if (Status done = write_back_in_turns(*turns, **file, at, end); !done.ok()) return done.fault();
+    }
     if (Status done = (*file)->sync_data(); !done.ok()) return done.fault();
   }
   return true;

@@ -6,6 +6,7 @@
 
 #include "server/store/directory/base.h"
 #include "server/store/directory/durable_file.h"
+#include "server/store/disk_turns.h"
 #include "server/store/little_endian.h"
 #include "server/store/log/end_record.h"
 #include "server/store/log/log_retention.h"
@@ -13,13 +14,11 @@
 #include "server/store/log/used_segments.h"
 #include "server/store/log/wal_recovery.h"
 #include "server/store/log/wal_segment.h"
+#include "server/store/log/zero_fill.h"
 
 namespace paddock::store {
 namespace {
 
-// Zeros are written this far ahead of the log: the first write into a reserved but never written extent makes
-// the next fdatasync commit metadata, too.
-constexpr uint64_t kZerosAhead = 1 << 20;
 constexpr uint64_t kWriteBackBytes = 1 << 20;  // with forceSync=no
 
 uint64_t draw_stamp() {
@@ -34,6 +33,7 @@ struct Wal::Impl {
       : env(env_in),
         directory(std::move(directory_in)),
         options(options_in),
+        turns(env.turns_of(directory)),
         used(env, directory, options.segment_bytes),
         end_record(env, directory) {}
 
@@ -41,6 +41,7 @@ struct Wal::Impl {
   Env& env;
   const std::string directory;
   const WalOptions options;
+  DiskTurns* const turns;         // may be null
   SpareSegment* spare = nullptr;  // none: the log makes its segments itself
 
   // Mirrors the disk.
@@ -55,6 +56,7 @@ struct Wal::Impl {
   Zxid checkpoint;
 
   uint64_t syncs = 0;
+  ZeroFill zero_fill;
   std::string buffer;  // of the group being written; kept for its capacity
 
   Segment& current() { return segments.back(); }
@@ -65,7 +67,8 @@ struct Wal::Impl {
   Status write_over(const std::string& path, Segment& segment);
   Status take_spare(const Segment& segment);
   Status rotate(uint64_t room);
-  Status write_zeros_ahead(uint64_t end);
+  Result<uint64_t> write_zeros_ahead(uint64_t end);
+  Status sync_group(uint64_t zero_bytes);
   Status start_write_back(uint64_t from, uint64_t to) const;
   Status sync();
   void mark_durable();
@@ -180,11 +183,24 @@ Status Wal::Impl::lower_end_record(Zxid last) {
   return end_record.reset(with_retention({0, 0, std::min(durable.last, last), std::min(durable.commit, last)}));
 }
 
-Status Wal::Impl::write_zeros_ahead(uint64_t end) {
-  if (end <= zeros_end) return ok_status();
-  const uint64_t target = std::min(current().size, end + kZerosAhead);
-  zeros_end = target;
-  return write_zeros(*file, end, target);
+// Returns the number of zeros written to this segment. `end`: of the group and its padding.
+Result<uint64_t> Wal::Impl::write_zeros_ahead(uint64_t end) {
+  const uint64_t ahead = zero_fill.bytes_ahead();
+  if (ahead > 0 && spare != nullptr && used.empty() && current().end.offset > current().size / 2) {
+    if (Status done = spare->prepare(); !done.ok()) return done.fault();
+  }
+  if (ahead == 0 || end <= zeros_end) return uint64_t{0};
+  zeros_end = std::min(current().size, end + ahead);
+  if (Status done = write_zeros(*file, end, zeros_end); !done.ok()) return done.fault();
+  return zeros_end - end;
+}
+
+Status Wal::Impl::sync_group(uint64_t zero_bytes) {
+  if (turns == nullptr) return sync();
+  turns->begin_sync(buffer.size());
+  Status done = sync();
+  zero_fill.synced(buffer.size(), zero_bytes, turns->end_sync());
+  return done;
 }
 
 // With forceSync=no, the sync at the end of the segment would otherwise write all of it while clients wait.
@@ -234,9 +250,11 @@ Result<std::unique_ptr<Wal>> Wal::open(Env& env, const std::string& directory, c
                                        Zxid above, WalContents& contents) {
   if (Status done = env.make_directories(directory); !done.ok()) return done.fault();
   auto impl = std::make_unique<Impl>(env, directory, options);
-  auto log = recover_log(env, directory, above, impl->end_record);
+  if (impl->turns != nullptr) impl->turns->note_log();
+  const WantedRecords wanted{above, options.max_tail_bytes};
+  auto log = recover_log(env, directory, wanted, impl->end_record);
   if (!log.ok() && options.discards_obsolete && is_corruption(log.fault())) {
-    auto rest = recover_log(env, directory, above, impl->end_record, RecoveryScope::needed);
+    auto rest = recover_log(env, directory, wanted, impl->end_record, RecoveryScope::needed);
     if (!rest.ok()) return log.fault();
     rest->contents.discarded = log.fault().message;
     log = std::move(rest);
@@ -330,6 +348,7 @@ Status Wal::append_group(std::span<const Append> records, const CommitPoint& com
   Impl& log = *impl_;
   uint64_t room = kBlockOverhead;
   for (const Append& record : records) room += record.txn.size() + kFrameOverhead;
+  if (log.turns != nullptr) log.turns->admit_group(room);
   if (align_up(log.current().end.offset) + align_up(room) > log.current().size) {
     if (Status done = log.rotate(room); !done.ok()) return done;
   }
@@ -347,11 +366,8 @@ Status Wal::append_group(std::span<const Append> records, const CommitPoint& com
   segment.end = end;
   // Zeros only shorten syncs.
   if (!log.options.sync) return log.start_write_back(previous_end, end.offset);
-  if (Status done = log.write_zeros_ahead(offset + log.buffer.size()); !done.ok()) return done;
-  if (log.spare != nullptr && log.used.empty() && end.offset > segment.size / 2) {
-    if (Status done = log.spare->prepare(); !done.ok()) return done;
-  }
-  return log.sync();
+  const Result<uint64_t> zero_bytes = log.write_zeros_ahead(offset + log.buffer.size());
+  return zero_bytes.ok() ? log.sync_group(*zero_bytes) : zero_bytes.fault();
 }
 
 Status Wal::sync() {

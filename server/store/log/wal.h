@@ -31,7 +31,11 @@ struct WalOptions {
   bool sync = true;                      // zookeeper.forceSync; false loses data in a power cut
   uint64_t stamp = 0;                    // of new segments (wal_format.h); 0: drawn at random
   bool discards_obsolete = false;        // recovery removes corrupt segments that the checkpoint covers
+  // Recovery leaves the oldest committed records on the disk while those in memory take more than this.
+  size_t max_tail_bytes = SIZE_MAX;
 };
+// For a caller that replays the log with Store::replay(), or only looks for reconfigurations.
+inline constexpr size_t kShortTailBytes = 4 << 20;
 
 // What lies in the log, as recovery read it.
 struct WalContents {
@@ -48,6 +52,7 @@ struct WalContents {
   // that covers them. Those of a truncation have been renamed, and are never removed.
   std::vector<std::string> obsolete;
   std::vector<std::string> set_aside;
+  std::optional<UnloadedTail> unloaded;  // precedes `records`
 };
 
 struct Segment;

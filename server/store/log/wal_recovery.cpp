@@ -5,6 +5,7 @@
 
 #include "server/store/log/live_segments.h"
 #include "server/store/log/wal_renewal.h"
+#include "server/store/log/wal_tail.h"
 
 namespace paddock::store {
 namespace {
@@ -18,8 +19,8 @@ Fault damage(const Segment& segment, const LogPosition& at, std::string_view why
 
 class Recovery {
  public:
-  Recovery(Env& env, const std::string& directory, Zxid above, EndRecord& end_record)
-      : env_(env), directory_(directory), above_(above), end_record_(end_record) {}
+  Recovery(Env& env, const std::string& directory, const WantedRecords& wanted, EndRecord& end_record)
+      : env_(env), directory_(directory), above_(wanted.above), end_record_(end_record), tail_(wanted.max_bytes) {}
 
   Result<RecoveredLog> run(RecoveryScope scope) {
     if (Status done = read_recorded_end(); !done.ok()) return done.fault();
@@ -225,9 +226,7 @@ class Recovery {
       }
       if (!*record) break;
       segment.count((*record)->zxid);
-      if ((*record)->zxid > above_) {
-        contents.records.push_back({{}, (*record)->zxid, Bytes(std::string((*record)->payload))});
-      }
+      if ((*record)->zxid > above_) tail_.add((*record)->zxid, (*record)->payload, contents.commit_point);
     }
     segment.end = cursor.position();
     return ok_status();
@@ -273,12 +272,17 @@ class Recovery {
     }
     contents.last = log_.segments.back().end.zxid;
     contents.commit_point = std::min(std::max(contents.commit_point, recorded_.commit), contents.last);
+    contents.records = tail_.take_records();
+    contents.unloaded = tail_.unloaded();
+    // A segment that the repair of a copy has added may record less than an earlier group has proved.
+    if (contents.unloaded) contents.commit_point = std::max(contents.commit_point, contents.unloaded->last);
   }
 
   Env& env_;
   const std::string& directory_;
   const Zxid above_;
   EndRecord& end_record_;
+  TailCollector tail_;
   LogExtent recorded_;
   RecoveredLog log_;
   std::vector<Segment> restarted_;  // before the log began anew, or not needed
@@ -287,9 +291,9 @@ class Recovery {
 
 }  // namespace
 
-Result<RecoveredLog> recover_log(Env& env, const std::string& directory, Zxid above, EndRecord& end_record,
-                                 RecoveryScope scope) {
-  return Recovery(env, directory, above, end_record).run(scope);
+Result<RecoveredLog> recover_log(Env& env, const std::string& directory, const WantedRecords& wanted,
+                                 EndRecord& end_record, RecoveryScope scope) {
+  return Recovery(env, directory, wanted, end_record).run(scope);
 }
 
 }  // namespace paddock::store

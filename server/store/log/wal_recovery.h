@@ -24,13 +24,18 @@ struct RecoveredLog {
   WalContents contents;
 };
 
+struct WantedRecords {
+  Zxid above;
+  size_t max_bytes = SIZE_MAX;  // WalOptions::max_tail_bytes
+};
+
 // `needed`: the segments that end at or before `above` are not read, and are removed if the others are
 // intact.
 enum class RecoveryScope { all, needed };
 
-// Records above `above` are returned. A fault names file, offset and zxid of what is damaged.
+// A fault names file, offset and zxid of what is damaged.
 // Repairs can shrink files, so `end_record` is reset to demand no size. The caller raises it again.
-Result<RecoveredLog> recover_log(Env& env, const std::string& directory, Zxid above, EndRecord& end_record,
-                                 RecoveryScope scope = RecoveryScope::all);
+Result<RecoveredLog> recover_log(Env& env, const std::string& directory, const WantedRecords& wanted,
+                                 EndRecord& end_record, RecoveryScope scope = RecoveryScope::all);
 
 }  // namespace paddock::store

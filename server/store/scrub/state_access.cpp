@@ -115,6 +115,7 @@ Status StateAccess::flush() {
     wanted = checkpoint_.added() + (state.delta_begun() ? 1 : 0) + (state.pending_delta_bytes() > 0 ? 1 : 0);
   });
   auto progressed = std::chrono::steady_clock::now();
+  uint64_t progress = checkpoint_.progress();
   for (uint64_t written = 0; done.ok() && written < wanted;) {
     const auto now = std::chrono::steady_clock::now();
     if (now > progressed + kFlushTimeout) return make_fault("the checkpoint does not advance");
@@ -123,7 +124,8 @@ Status StateAccess::flush() {
       if (checkpoint_.added() < wanted) hooks_.advance_delta();
       is_building = checkpoint_.added() < wanted && state.delta_begun();
       const uint64_t before = std::exchange(written, checkpoint_.added() - checkpoint_.unwritten());
-      if (is_building || written > before) progressed = now;
+      const uint64_t earlier = std::exchange(progress, checkpoint_.progress());
+      if (is_building || written > before || progress > earlier) progressed = now;
     });
     if (!is_building && written < wanted) std::this_thread::sleep_for(kFlushPoll);
   }

@@ -9,8 +9,8 @@ namespace paddock::zab {
 
 MemoryLog::MemoryLog(const store::Recovered& recovered, size_t cache_limit)
     : cache_limit_(cache_limit),
-      last_committed_(recovered.checkpoint),
-      cache_(cache_limit, recovered.checkpoint) {
+      last_committed_(recovered.unloaded ? recovered.unloaded->last : recovered.checkpoint),
+      cache_(cache_limit, last_committed_) {
   for (const store::Append& record : recovered.tail) tail_.push_back({record.zxid, record.txn});
 }
 

@@ -19,7 +19,8 @@ namespace paddock::zab {
 
 class MemoryLog {
  public:
-  // The whole recovered tail starts as uncommitted.
+  // The whole recovered tail starts as uncommitted. The host itself passes its unloaded beginning to the
+  // replica.
   MemoryLog(const store::Recovered& recovered, size_t cache_limit);
 
   Zxid last_committed() const { return last_committed_; }

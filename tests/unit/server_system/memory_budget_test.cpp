@@ -46,7 +46,14 @@ TEST_CASE("cached child lists get the free memory below the warning, and 1/64 of
   CHECK(list_cache_budget(0, 900) == SIZE_MAX);
 }
 
-TEST_CASE("the backlog has the unwritten log, and each delta with the log that a restart would replay") {
+TEST_CASE("a delta may grow in a sixth of the memory that is free below the warnings") {
+  CHECK(delta_room(6400, 100) == 400);
+  CHECK(delta_room(6400, 3560) == 100);
+  CHECK(delta_room(6400, 5000) == 0);
+  CHECK(delta_room(0, 900) == SIZE_MAX);
+}
+
+TEST_CASE("without room, the backlog has the unwritten log and all unwritten deltas") {
   DiskBacklog backlog;
   backlog.logged(DiskSeq{1}, 1000);
   backlog.logged(DiskSeq{5}, 500);
@@ -55,19 +62,40 @@ TEST_CASE("the backlog has the unwritten log, and each delta with the log that a
   CHECK(backlog.has_log());
   backlog.persisted(DiskSeq{5});
   CHECK(backlog.bytes() == 0);
-  CHECK(backlog.uncovered_bytes() == 1500);
-  backlog.delta_cut(10);
-  backlog.delta_cut(70);
-  CHECK(backlog.uncovered_bytes() == 0);
-  backlog.deltas_left(2);
+  CHECK_FALSE(backlog.has_log());
+  backlog.delta_cut(1400, 1500);
+  backlog.delta_cut(60, 70);
+  backlog.note({.unwritten_deltas = 2, .unwritten_bytes = 100});
   CHECK(backlog.bytes() == 1570);
   CHECK(backlog.largest_delta_bytes() == 1500);
-  CHECK_FALSE(backlog.has_log());
-  backlog.deltas_left(1);
+  backlog.note({.unwritten_deltas = 1, .unwritten_bytes = 60});
   CHECK(backlog.bytes() == 70);
-  backlog.deltas_left(0);
+  backlog.note({});
   CHECK(backlog.bytes() == 0);
   CHECK_FALSE(backlog.has_deltas());
+}
+
+TEST_CASE("with room, writes may follow the progress of a delta") {
+  DiskBacklog backlog;
+  const auto note = [&](size_t unwritten, size_t uncut) { backlog.note({1, unwritten, uncut, 1000, 4000}); };
+  backlog.delta_cut(900, 1000);
+  note(900, 1000);
+  CHECK(backlog.bytes() == 0);
+  note(900, 1300);
+  CHECK(backlog.bytes() == 300);
+  note(700, 1300);
+  CHECK(backlog.bytes() == 100);
+}
+
+TEST_CASE("the log counts as backlog while the checkpoint stands still") {
+  DiskBacklog backlog;
+  backlog.delta_cut(10, 10);
+  backlog.logged(DiskSeq{1}, 4500);
+  backlog.persisted(DiskSeq{1});
+  backlog.note({1, 10, 10, 1000, 4000});
+  CHECK(backlog.bytes() == 500);
+  backlog.note({1, 9, 10, 1000, 4000});
+  CHECK(backlog.bytes() == 0);
 }
 
 }  // namespace paddock
