@@ -216,10 +216,10 @@ Sentences explain_previous_voters(const WaitState& state) {
 Sentences explain_differing_files(const WaitState& state) {
   Sentences text = {fmt::format("{} other voters than this server, and this server has found no leader",
                                 clause(state.reason.servers, "lists", "list"))};
-  add_start(state, text);
   text.emplace_back(
       "Give all servers the same server.N lines, and restart each one whose lines you change, without "
       "waiting for the others to serve");
+  if (!state.missing.empty()) text.push_back("Or start or reconnect " + list_of(state.missing));
   return text;
 }
 

@@ -111,11 +111,12 @@ WaitReason EngineStatus::differing_files() const {
   return servers.empty() ? WaitReason{} : WaitReason{WaitReason::Kind::files_differ, servers};
 }
 
-// The chosen candidate does not lead, because its data has previous voters that this server's lacks.
+// The chosen candidate does not lead, because its files or its data have voters that this server's lack.
 WaitReason EngineStatus::awaited_by_candidate() const {
   const std::map<ServerId, ReceivedVote> peers = reachable_peers();
   const auto candidate = peers.find(leader());
   if (candidate == peers.end() || !candidate->second.ballot.looking() || !candidate->second.log) return {};
+  if (state_.peers.of(leader()).other_files) return differing_files();
   std::set<ServerId> present = {state_.context.self()};
   for (const auto& [id, last] : peers) present.insert(id);
   std::set<ServerId> missing;

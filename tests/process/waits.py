@@ -254,11 +254,12 @@ class Waits(WaitCase):
         self.assert_serves(())
 
     def test_files_differ_ends_when_all_servers_of_a_halved_ensemble_have_the_new_lines(self):
-        self.create(4)
+        self.create(4, settings={"initLimit": 1500})  # server 1 waits for its candidate for that long
         self.fill()
         self.ensemble.kill(1, 3, 4)
         self.configure((1,), voters=(1, 2))
         self.ensemble.start(1, wait=False)
+        self.ensemble[1].wait_logged("event=following phase=discovery(?s:.*)event=start (?s:.*)event=following phase=discovery")
         self.reach(files_differ=(1, 2))
         self.advice(1, r"(server 2 lists .* Give all servers the same server\.N lines, and restart each one whose lines you change)")
         self.ensemble[2].terminate()
