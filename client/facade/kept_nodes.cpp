@@ -2,20 +2,21 @@
 #include <fmt/format.h>
 #include <paddock/paddock.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
+#include <optional>
 #include <utility>
 
 #include "client/facade/call.h"
 #include "client/facade/presence.h"
+#include "client/recipes/background.h"
 #include "client/recipes/persistent_node.h"
+#include "client/recipes/watch_end.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::facade {
 namespace {
 
 // The recipe of one node. It belongs to the client's thread.
-class NodeKeeper : public std::enable_shared_from_this<NodeKeeper> {
+class NodeKeeper {
  public:
   // Requires: `path` is not among the Backend's kept nodes.
   NodeKeeper(Backend& backend, std::string path, std::string data)
@@ -28,35 +29,38 @@ class NodeKeeper : public std::enable_shared_from_this<NodeKeeper> {
 
   recipes::PersistentNode& recipe() { return recipe_; }
 
-  // No call waits for the node in a later session, so a failure is logged.
+  // No call waits for the node after a deletion or in a later session, so a failure is logged.
   void report_later_refusals() {
-    states_ = backend_.zk().client()->listen_state([this](const client::ConnectionState& state) {
-      if (state != client::ConnectionState::connected) return;
-      boost::asio::co_spawn(backend_.zk().client()->executor(), report_refusal(weak_from_this()),
-                            boost::asio::detached);
-    });
+    reporter_.emplace(backend_.zk().client(),
+                      [this](std::stop_token stop) { return report_refusals(std::move(stop)); });
   }
 
  private:
-  // Does not own the keeper while it waits, because only the keeper's destruction removes the node.
-  static client::Async<void> report_refusal(std::weak_ptr<NodeKeeper> weak) {
-    NodeKeeper* const keeper = weak.lock().get();
-    if (keeper == nullptr) co_return;
-    const client::Limits unlimited;
-    const client::Outcome<client::Nothing> present = co_await keeper->recipe_.until_present(unlimited);
-    if (present || weak.expired() || keeper->backend_.zk().client()->ended()) co_return;
-    const Error error = call_error(keeper->backend_, {"keep_node", keeper->path_, {}}, present.err);
+  // The recipe announces no attempts, so this reads its state, which sends no request. `stop` fires when the
+  // keeper is destroyed.
+  client::Async<void> report_refusals(std::stop_token stop) {
+    const client::Limits until_stopped(stop);
+    for (ErrorCode reported = ErrorCode::ok; !stop.stop_requested();) {
+      const client::Outcome<client::Nothing> present = co_await recipe_.until_present(until_stopped);
+      if (stop.stop_requested() || backend_.zk().client()->ended()) co_return;
+      if (std::exchange(reported, present.err) != present.err && !present) warn(present.err);
+      co_await client::pause_ms(backend_.zk().client()->executor(), recipes::kLookAgainMs, stop);
+    }
+  }
+
+  void warn(ErrorCode err) const {
     const char* const sequel =
-        present.err == ErrorCode::node_exists
+        err == ErrorCode::node_exists
             ? "; another client has created it, and this one returns when it is deleted"
             : "; the client keeps trying";
-    keeper->backend_.log(LogLevel::warning, std::string(error.what()) + sequel);
+    backend_.log(LogLevel::warning,
+                 call_error(backend_, {"keep_node", path_, {}}, err).what() + std::string(sequel));
   }
 
   Backend& backend_;
   const std::string path_;
   recipes::PersistentNode recipe_;
-  client::Subscription states_;
+  std::optional<recipes::Background> reporter_;
 };
 
 constexpr const char* kOwnNodeRemedy =

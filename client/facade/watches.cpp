@@ -58,6 +58,13 @@ class Delivery : public std::enable_shared_from_this<Delivery<T>> {
   // Only the latest value of a node matters, but a program must see that a session has expired.
   static constexpr size_t kMaxWaiting = std::is_same_v<T, ConnectionStatus> ? 1000 : 1;
 
+  // The message of a denial can name a child, and the program must learn of the next one.
+  bool is_repeated(const Expected<T>& result) const {
+    if (!last_ || last_->code() != result.code()) return false;
+    if (result) return last_->value() == result.value();
+    return result.code() != Errc::no_auth || last_->message() == result.message();
+  }
+
   void deliver_all() {
     std::unique_lock guard(lock_);
     running_on_ = std::this_thread::get_id();
@@ -66,9 +73,7 @@ class Delivery : public std::enable_shared_from_this<Delivery<T>> {
       waiting_.pop_front();
       auto kept = owner_.lock();  // the callback may destroy the watch and the Connection
       guard.unlock();
-      const bool is_repeated =
-          last_ && last_->code() == result.code() && (!result || last_->value() == result.value());
-      if (!is_repeated && backend_.enter() == Errc::ok) {
+      if (!is_repeated(result) && backend_.enter() == Errc::ok) {
         invoke(last_.emplace(std::move(result)));
         if (backend_.is_forked()) return;
         backend_.leave();

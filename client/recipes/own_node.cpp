@@ -28,7 +28,8 @@ Async<ErrorCode> make(ClientPtr zk, OwnNode wanted) {
 Async<ErrorCode> write(ClientPtr zk, OwnNode wanted, int32_t version) {
   if (wanted.changes_version) {
     // Not retried, because the node may be another session's after a reconnection.
-    const Outcome<client::Stat> once = co_await zk->async_set(wanted.path, wanted.data, version, use_awaitable);
+    const Outcome<client::Stat> once =
+        co_await zk->async_set(wanted.path, wanted.data, version, use_awaitable);
     const bool looks_again = once.err == ErrorCode::no_node || once.err == ErrorCode::bad_version ||
                              once.err == ErrorCode::connection_loss;
     co_return looks_again ? ErrorCode::ok : once.err;
@@ -52,9 +53,9 @@ Async<ErrorCode> replace(ClientPtr zk, OwnNode wanted, int64_t czxid) {
   if (found) {
     client::Transaction both;
     both.remove(wanted.path);
-    constexpr uint32_t kVersions = 8;  // each costs a write, so they repeat
+    constexpr uint32_t kVersions = 7;  // each costs a write, so they repeat
     const uint32_t version =
-        wanted.changes_version ? (static_cast<uint32_t>(found.value.version) + 1) % kVersions : 0;
+        wanted.changes_version ? static_cast<uint32_t>(found.value.version) % kVersions + 1 : 0;
     const std::string empty;
     both.create(wanted.path, version == 0 ? wanted.data : empty, client::CreateOptions(wanted.mode));
     for (uint32_t next = 1; next <= version; ++next)

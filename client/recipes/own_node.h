@@ -28,9 +28,9 @@ struct OwnNode {
   size_t parent_levels = client::kAllLevels;
   // Once it is triggered, have_node() sends no more writes and returns operation_timeout.
   std::stop_token stop = {};
-  // With replaces_atomically: the new node gets another version than the old one. A version is the only
-  // condition that a deletion can have, and the old owner's drop_node() may already be in flight. For the
-  // same reason, a write of our own node then names the version that it has read.
+  // With replaces_atomically: the new node gets another version than the old one, and never 0. A version is
+  // the only condition that a deletion can have, and the old owner's drop_node() may already be in flight.
+  // For the same reason, a write of our own node then names the version that it has read.
   bool changes_version = false;
   [[no_unique_address]] client::coro_detail::CoAwaitCheck co_await_check = PADDOCK_CO_AWAIT_CHECK;
 };

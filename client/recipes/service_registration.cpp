@@ -21,6 +21,8 @@ bool is_node_name(const std::string& name) {
 // Say A has registered and drains, and B has replaced it. If B's session expires, A returns, and B must
 // replace it again. If A's session expires, A must leave B alone. The times in the records tell these apart.
 // They are not compared when B replaces A directly, because B is then the later one whatever its clock says.
+// A replacement never has version 0. A node that has it was created in a gap, as when an operator deletes B's
+// node and A returns first.
 class Succession {
  public:
   explicit Succession(int64_t registered_at_ms) : registered_at_ms_(registered_at_ms) {}
@@ -34,7 +36,7 @@ class Succession {
   // `node` is not ours. Returns whether another attempt can replace it.
   bool outranks(const client::NodeData& node, int64_t session) {
     const int64_t owner = node.stat.ephemeral_owner;
-    const bool has_replaced_us = std::exchange(held_in_, std::nullopt) == session;
+    const bool has_replaced_us = std::exchange(held_in_, std::nullopt) == session && node.stat.version != 0;
     const auto theirs = parse_instance(node.data);
     const bool is_later =
         has_replaced_us || owner == successor_ || (theirs && theirs->registered_at_ms >= registered_at_ms_);

@@ -2,13 +2,16 @@
 """Watches of children, kept nodes and registrations under faults, and the manual's pool of workers: watches.py SERVER [--seed N]"""
 import contextlib
 import itertools
+import json
 import random
 import sys
 import threading
+import time
 from pathlib import Path
 
 sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 from harness.ensemble import Ensemble
+from kazoo.security import OPEN_ACL_UNSAFE, make_acl
 from python_case import (
     LIMIT,
     LONG_SESSION,
@@ -164,6 +167,25 @@ class LostSessions(Case):
                 self.assertEqual(other.get("/a"), paddock.Node(b"theirs", 0))
             self.wait_for("its return", lambda: self.owner("/a") == zk.status().session_id, LIMIT)
 
+    def test_a_kept_node_that_cannot_return_within_its_session_is_reported(self):
+        zk = self.connect()
+
+        def take():
+            self.connect().multi([WriteOp.remove("/d/a"), WriteOp.create("/d/a")])
+
+        def deny():
+            self.kazoo.set_acls("/d", [make_acl("world", "anyone", read=True, delete=True, admin=True)])
+            self.kazoo.delete("/d/a")
+
+        with zk.keep_node("/d/a"):
+            for disturb, cause, repair in ((take, "another client has created it", lambda: self.kazoo.delete("/d/a")),
+                                           (deny, "permission denied", lambda: self.kazoo.set_acls("/d", OPEN_ACL_UNSAFE))):
+                with self.assertLogs("paddock", "WARNING") as logged:
+                    disturb()
+                    self.wait_for(cause, lambda cause=cause: zk.status() and cause in str(logged.output), LIMIT)
+                repair()
+                self.wait_for("its return", lambda: self.owner("/d/a") == zk.status().session_id, LIMIT)
+
     def test_the_last_registration_keeps_the_node_whichever_session_expires(self):
         (old_relay, old), (new_relay, new), path = self.fragile(), self.fragile(), "/services/web/a:80"
         draining = old.register_instance("web", "a", 80)
@@ -181,6 +203,41 @@ class LostSessions(Case):
                 draining.set_healthy(is_healthy, timeout=LIMIT)
             self.wait_for("the successor", lambda: self.owner(path) == new.status().session_id, LIMIT)
             self.wait_for("its health", lambda: new.instances("web", timeout=LIMIT), LIMIT)
+
+    def test_the_last_registration_takes_the_node_back_if_its_predecessor_returns_first_after_a_deletion(self):
+        (relay, hosts), old, path = self.relay(), self.connect(), "/services/web/a:80"
+        new = self.connect(hosts)
+        with old.register_instance("web", "a", 80, healthy=False):
+            registered = json.loads(old.get(path).data)["registrationTimeUTC"]
+            self.wait_for("a later time", lambda: time.time() * 1000 > registered + 1, LIMIT)
+            with new.register_instance("web", "a", 80):
+                relay.flows.clear()
+                self.kazoo.delete(path)
+                self.wait_for("the predecessor", lambda: self.owner(path) == old.status().session_id, LIMIT)
+                relay.flows.set()
+                self.wait_for("the successor", lambda: old.instances("web"), LIMIT)
+
+    def test_a_successor_keeps_the_node_even_if_its_clock_is_behind(self):
+        old, path = self.connect(), "/services/web/a:80"
+        with old.register_instance("web", "a", 80) as draining:
+            record = json.dumps(json.loads(old.get(path).data) | {"registrationTimeUTC": 1}).encode()
+            replacement = self.kazoo.transaction()
+            replacement.delete(path)
+            replacement.create(path, ephemeral=True)
+            replacement.set_data(path, record)
+            replacement.commit()
+            draining.set_healthy(False)
+            self.assertEqual(old.get(path).data, record)
+
+    def test_a_replacement_has_neither_the_old_version_nor_that_of_a_new_node(self):
+        zk, path = self.connect(), "/services/web/a:80"
+        for version in range(10):
+            self.kazoo.create(path, ephemeral=True, makepath=True)
+            for _ in range(version):
+                self.kazoo.set(path, b"")
+            with zk.register_instance("web", "a", 80):
+                self.assertNotIn(zk.get(path).version, (0, version))
+            self.wait_for_nodes("/services/web", 0)
 
     def test_a_write_of_the_predecessor_that_is_in_flight_does_not_reach_the_successors_node(self):
         relay, hosts = self.relay()

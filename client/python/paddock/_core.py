@@ -28,6 +28,7 @@ from ._errors import (
     Error,
     Forked,
     LockLost,
+    NoAuth,
     NoNode,
     Unavailable,
     UnknownOutcome,
@@ -830,7 +831,8 @@ class Subscription(Registration, Generic[T]):
         """Returns the state to report, if there is a new one."""
         if serial == self._serial:
             return None
-        current = type(found) if isinstance(found, Error) else found
+        # The message of a denial can name a child, and the program must learn of the next one.
+        current = str(found) if isinstance(found, NoAuth) else type(found) if isinstance(found, Error) else found
         self._serial, previous, self._previous = serial, self._previous, current
         return self._convert(found) if current != previous else None
 
