@@ -80,7 +80,7 @@ void check_history_backlog(const ServerReport& report, const ServerFindings& out
                         history.unwritten_bytes >> 20),
             for_disk);
   }
-  // The files show a gap only once the changes after it are written.
+  // A skipped transaction shows as a gap only once the changes before it are written.
   if (history.has_dropped && (history.limit == "gap" || is_lagging)) {
     out.add(
         Condition::history_gap, Severity::info, "gap in the change history",

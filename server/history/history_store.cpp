@@ -29,6 +29,7 @@ constexpr int kNiceness = 10;
 constexpr int kMostFailedReads = 2;
 constexpr int kMostReads = 100;
 constexpr const char* kShortOfMemory = "they do not fit into the memory limit";
+constexpr const char* kCatchesUp = "its disk is too slow to record them while the server catches up";
 
 constexpr size_t kLiveLane = 0;
 constexpr size_t kCatchUpLane = 1;
@@ -99,8 +100,9 @@ void HistoryStore::take(std::vector<Batch> batches, bool before_checkpoint) {
       if (batch.is_urgent) due_ = taken_;
       if (batch.skipped_after) {
         ++dropped_;
+        const char* const reason = is_gap_for_catch_up_ ? kCatchesUp : kShortOfMemory;
         on_notice_({Notice::Kind::gap, *batch.skipped_after, batch.span.until,
-                    batch.is_skipped_for_corruption ? "an old value was corrupt in memory" : kShortOfMemory});
+                    batch.is_skipped_for_corruption ? "an old value was corrupt in memory" : reason});
       }
       memory_bytes_ += batch.memory_bytes();
       waiting_.emplace_back(new Batch(std::move(batch)), [this](const Batch* freed) {
@@ -108,6 +110,7 @@ void HistoryStore::take(std::vector<Batch> batches, bool before_checkpoint) {
         delete freed;
       });
     }
+    is_gap_for_catch_up_ = skips_;
     drop_if_full();
     update_overdue();
     if (before_checkpoint && !is_failing_ && !is_left_behind_ && synced_ < taken_) {
@@ -179,6 +182,7 @@ HistoryStoreStatus HistoryStore::status() const {
   Retention limits;
   {
     const std::lock_guard lock(mutex_);
+    if (has_unwritten_gap_) status.limit = client::PastLimit::gap;
     status.dropped = dropped_;
     status.unwritten_bytes = waiting_bytes_;
     if (!waiting_.empty())
@@ -192,7 +196,7 @@ HistoryStoreStatus HistoryStore::status() const {
   const Reach reach = reach_of(Timeline(env_, *caches_, segments, {}), limits);
   status.begins_ms = reach.complete_ms;
   status.begins_zxid = reach.complete;
-  status.limit = reach.limit;
+  if (status.limit == client::PastLimit::none) status.limit = reach.limit;
   return status;
 }
 
@@ -281,6 +285,7 @@ bool HistoryStore::write_some(Lock& lock) {
     for (size_t i = 0; i < *added; ++i) written += batches[i]->records.size();
     waiting_bytes_ -= written;
     done_ += *added;
+    has_unwritten_gap_ = false;
     if (store::DiskTurns* const turns = files_->turns()) turns->note_progress(written);
     update_overdue();
   }
@@ -402,6 +407,7 @@ void HistoryStore::drop_waiting(const char* reason) {
   dropped_ += static_cast<int64_t>(waiting_.size());
   waiting_.clear();
   waiting_bytes_ = 0;
+  has_unwritten_gap_ = true;
   done_ = synced_ = taken_;
   update_overdue();
   release_checkpoint();

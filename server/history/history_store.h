@@ -8,8 +8,7 @@
 // 1. A crash loses no change. The checkpoint does not advance beyond the synced files, so the log still has
 //    the rest. The exceptions are a disk on which writing fails, and leave_behind().
 // 2. Batches wait in memory up to the limit of QueuePolicy, or up to 64 MiB while writing fails. Beyond that
-// they
-//    are dropped, which leaves a gap.
+//    they are dropped, which leaves a gap.
 // 3. Streams that are up to date, streams that catch up and all other queries have separate threads.
 #pragma once
 
@@ -85,6 +84,11 @@ class HistoryStore {
     tree_bytes_ = tree_bytes;
     allowed_bytes_ = allowed_bytes;
   }
+  // Whether the recorder skips transactions so that the server catches up sooner. It only explains the gap.
+  void note_catching_up(bool skips) {
+    is_gap_for_catch_up_ = is_gap_for_catch_up_ || skips;
+    skips_ = skips;
+  }
   // Its queue would shrink if writes paused: it has neither failed nor been left behind.
   bool can_catch_up() const;
   // Writes the waiting batches without waiting for more.
@@ -146,6 +150,8 @@ class HistoryStore {
   BaseNumber base_;          // that holds the current state
   uint64_t tree_bytes_ = 0;  // both are of the thread that calls take()
   uint64_t allowed_bytes_ = UINT64_MAX;
+  bool skips_ = false;                    // so are these
+  bool is_gap_for_catch_up_ = false;      // until the take() that ends the gap
   std::atomic<size_t> memory_bytes_ = 0;  // the batches subtract themselves, so it must outlive them
   std::atomic<uint64_t> writes_ = 0;
   std::atomic<bool> is_left_behind_ = false;  // changed under mutex_
@@ -162,6 +168,7 @@ class HistoryStore {
   // Protected by mutex_
   std::deque<std::shared_ptr<const Batch>> waiting_;
   size_t waiting_bytes_ = 0;
+  bool has_unwritten_gap_ = false;  // nothing was written since a drop, so the files do not show it
   QueuePolicy policy_;
   bool is_overdue_ = false;  // as the disk's turns know it
   // Counts of batches

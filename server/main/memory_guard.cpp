@@ -15,6 +15,9 @@ namespace {
 constexpr int64_t kHistoryPatienceMs = 1000;
 // A learner that catches up has no clients, so it can wait for the history much earlier.
 constexpr size_t kCatchUpHistoryBytes = 16 << 20;
+// After that long, the missing voter matters more than its history, which the other servers have too. At 40 %
+// of a volume's bandwidth, a learner that writes both gains only 10 % of it on the clients.
+constexpr int64_t kCatchUpPatienceMs = 10'000;
 constexpr std::chrono::milliseconds kBacklogPoll{2};
 constexpr int64_t kNodeBytesInTree = 130;  // beside the path and the data
 // A deleted node takes this much in a delta, beside its path: its entry and its place in the sort.
@@ -48,22 +51,31 @@ void MemoryGuard::begin_batch(Now now, size_t delta_disk_bytes) {
   if (parts_.history != nullptr) {
     const size_t held = parts_.history->memory_bytes();
     const size_t room = gauge_.history_room(static_cast<int64_t>(held));
-    parts_.replica.set_history_memory(held, room);
+    pace_sync(held, now.monotonic);
+    const bool skips = skips_history(now.monotonic);
+    parts_.replica.set_history_memory(skips ? SIZE_MAX : held, skips ? 0 : room);
+    parts_.history->note_catching_up(skips);
     parts_.history->set_sizes(static_cast<uint64_t>(memory_of(parts_.replica.state().tree())),
                               room == SIZE_MAX ? UINT64_MAX : held + room);
-    pace_sync(held);
     is_history_behind = held > room && !parts_.history->is_left_behind();
   }
   pace_writes(is_history_behind, now);
 }
 
 // Only growth counts, so that a queue from before an election does not delay the failover.
-void MemoryGuard::pace_sync(size_t history_bytes) {
+void MemoryGuard::pace_sync(size_t history_bytes, Instant now) {
   const bool is_syncing = !parts_.replica.serving() && parts_.replica.engine().status().sync_backlog_bytes();
   if (!is_syncing) history_before_sync_ = history_bytes;
-  pauses_sync_ =
-      history_bytes > history_before_sync_ + kCatchUpHistoryBytes && parts_.history->can_catch_up();
-  if (pauses_sync_) arm_timer();
+  if (parts_.replica.serving()) first_sync_pause_.reset();
+  pauses_sync_ = history_bytes > history_before_sync_ + kCatchUpHistoryBytes && !skips_history(now) &&
+                 parts_.history->can_catch_up();
+  if (!pauses_sync_) return;
+  if (!first_sync_pause_) first_sync_pause_ = now;
+  arm_timer();
+}
+
+bool MemoryGuard::skips_history(Instant now) const {
+  return first_sync_pause_ && now >= first_sync_pause_->plus_ms(kCatchUpPatienceMs);
 }
 
 void MemoryGuard::size_deltas(size_t disk_bytes) {

@@ -18,6 +18,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 #include "server/admin/service/disk_watchdog.h"
 #include "server/history/history_store.h"
@@ -72,7 +73,8 @@ class MemoryGuard {
   void share_free_memory();
   void size_deltas(size_t disk_bytes);
   int64_t reserve_for_ephemerals(const znode::Tree& tree);
-  void pace_sync(size_t history_bytes);
+  void pace_sync(size_t history_bytes, Instant now);
+  bool skips_history(Instant now) const;
   void pace_writes(bool is_history_behind, Now now);
   void arm_timer();
 
@@ -87,9 +89,10 @@ class MemoryGuard {
   size_t mean_path_bytes_ = 0;  // of those
   bool delays_writes_ = false;
   bool pauses_sync_ = false;
-  size_t history_before_sync_ = 0;  // its memory
-  bool is_stuck_ = false;           // see invariant 3
-  Instant history_deadline_;        // while writes wait
+  std::optional<Instant> first_sync_pause_;  // since this server last served
+  size_t history_before_sync_ = 0;           // its memory
+  bool is_stuck_ = false;                    // see invariant 3
+  Instant history_deadline_;                 // while writes wait
   boost::asio::steady_timer timer_;
   bool is_timer_armed_ = false;
 };

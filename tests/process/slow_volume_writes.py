@@ -6,6 +6,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
+from harness.ensemble import Ensemble
 from harness.volume import Volume
 from harness.wire import Session, create_body, set_body
 
@@ -21,7 +22,10 @@ class SlowVolumeWrites(cases.ServerCase):
         self.addCleanup(self.disk.close)
         self.server = self.make_server({"maxSessionTimeout": 600_000, **(settings or {})})
         self.server.start()
-        self.session = Session(self.server.address, 600_000)
+        self.connect(self.server)
+
+    def connect(self, server):
+        self.session = Session(server.address, 600_000)
         self.session.wire.timeout = 120
         self.addCleanup(self.session.close)
         for number in range(NODES):
@@ -48,6 +52,20 @@ class SlowVolumeWrites(cases.ServerCase):
         self.disk.limit(mb_per_s=60, iops=1000)
         self.overwrite(1500)
         self.assertEqual(self.server.metrics()["paddock_history_dropped"], "0")
+
+    def test_a_follower_that_is_far_behind_stops_waiting_for_its_history(self):
+        self.disk = Volume(self.directory / "s1")
+        self.addCleanup(self.disk.close)
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, {"tickTime": 2000, "maxSessionTimeout": 600_000})
+        self.addCleanup(ensemble.kill)
+        self.connect(ensemble.start()[3])
+        ensemble.wait_equal()
+        ensemble.kill(1)
+        self.overwrite(1000)
+        self.disk.limit(mb_per_s=6, iops=500)
+        ensemble.start(1)
+        ensemble[1].wait_logged("event=history_gap .*while the server catches up")
+        self.assertEqual(ensemble[3].metrics()["paddock_history_dropped"], "0")
 
     def test_without_syncs_a_segment_is_written_once_and_while_it_fills(self):
         self.start({"forceSync": "no", "paddock.history.hours": 0})
