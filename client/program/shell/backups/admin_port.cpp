@@ -1,6 +1,7 @@
 #include "client/program/shell/backups/admin_port.h"
 
 #include <algorithm>
+#include <boost/asio/error.hpp>
 #include <chrono>
 #include <cstdlib>
 #include <limits>
