@@ -48,9 +48,11 @@ class Device:
         self.delayed = collections.deque()  # (when it is due, unique, response)
 
     def run(self):
+        test = os.getppid()
         while True:
-            wait = self.delayed[0][0] - time.monotonic() if self.delayed else None
-            if wait is not None and wait <= 0:
+            wait = min(self.delayed[0][0] - time.monotonic(), 1) if self.delayed else None
+            # A test that was killed has not lifted its limits, and a slow unmount would block every sync(2) of the machine.
+            if wait is not None and (wait <= 0 or os.getppid() != test):
                 self.respond(*self.delayed.popleft()[1:])
             elif select.select([self.fuse], [], [], wait)[0]:
                 os.readv(self.fuse, [self.request])
