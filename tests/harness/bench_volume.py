@@ -2,6 +2,7 @@
 import collections
 import contextlib
 import os
+import subprocess
 import threading
 import time
 import unittest
@@ -50,7 +51,7 @@ def measure(percent, options, subject):
             with contextlib.closing(Session(server.address, 40_000, socket_timeout=600)) as session:
                 for number in range(NODES):
                     session.call("create", create_body(f"/n{number}", os.urandom(VALUE_BYTES)))
-                os.sync()
+                subprocess.run(["sync", "--file-system", volume.path], check=True)  # other disks could outlast the session
                 volume.limit(MB_PER_S, IOPS)
                 before = volume.traffic()
                 latencies, served = overwrite(session, MB_PER_S * 1e6 * percent / 100 / VALUE_BYTES, max(options.long_duration, MIN_SECONDS))
