@@ -77,8 +77,9 @@ void DeltaCutter::flush_soon() {
   if (is_cut_wanted_) cut();
 }
 
+// A large delta waits until it is due. Even in steps, it would compete with the failover for the CPU.
 void DeltaCutter::begin_epoch(Zxid start) {
-  flush_soon();
+  if (unbuilt_bytes() <= kMaxFlushBytes) flush();
   if (start > state_.last_applied()) epoch_ = {start, logged_zxid(state_.last_applied())};
 }
 

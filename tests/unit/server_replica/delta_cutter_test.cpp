@@ -124,16 +124,17 @@ TEST_CASE("an epoch begins without waiting for a large delta, which keeps a zxid
     tree.world.state.advance_to(Zxid::of(epoch, 0));
     tree.world.state.set_config_node("version=1", epoch, WallTime{});
   };
-  // The delta is cut at the start of epoch 7, and is still open when epoch 9 begins.
-  tree.cutter.hold(true);
   begin_epoch(7);
-  tree.cutter.hold(false);
+  CHECK_FALSE(tree.world.state.delta_begun());
+  // The delta is cut at the start of epoch 7, and is still open when epoch 9 begins.
+  tree.cutter.cut();
   for (const uint32_t epoch : {8U, 9U}) {
     tree.take();
     begin_epoch(epoch);
   }
   tree.take();
   CHECK(tree.deltas.empty());
+  tree.cutter.flush_soon();
   REQUIRE(tree.finished_deltas() == 2);
   for (const znode::Delta& delta : tree.deltas) CHECK(delta.applied == log_end);
   CHECK(tree.deltas.back().checksum == tree.world.state.checksum());
