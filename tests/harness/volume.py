@@ -121,12 +121,14 @@ class Volume:
     def traffic(self):
         return Traffic(*(getattr(self._shared, name) for name in Traffic._fields))
 
-    def drop_cache(self):
-        """Removes the content of all files from the page cache, so that the next read reaches the device."""
+    def drop_cache(self, syncs=True):
+        """Removes the content of all files from the page cache, so that the next read reaches the device.
+        Without `syncs`, dirty pages stay, and the call does not wait behind the requests of a busy device."""
         for path in self.path.rglob("*"):
             try:
                 with path.open("rb") as file:
-                    os.fdatasync(file.fileno())
+                    if syncs:
+                        os.fdatasync(file.fileno())
                     os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
             except (FileNotFoundError, IsADirectoryError):
                 continue  # a running server removes files

@@ -83,7 +83,7 @@ class SlowDiskCase(cases.ServerCase):
 
         def drop():
             while not done.wait(interval_s):
-                volume.drop_cache()
+                volume.drop_cache(syncs=False)
         volume.drop_cache()
         thread = threading.Thread(target=drop)
         thread.start()
