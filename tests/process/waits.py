@@ -168,6 +168,13 @@ class WaitCase(HistoryCase):
             self.ensemble[number].resume()
         self.ensemble.start(*numbers, wait=False)
 
+    def declare_new(self, *numbers):
+        paths = {number: self.advice(number, "create the file initialize .* restart it. Here that is (.*)$") for number in numbers}
+        for number, path in paths.items():
+            Path(path).touch()
+            self.ensemble[number].terminate()
+            self.ensemble[number].start()
+
     def mount(self, *numbers):
         for number in numbers:
             member = self.ensemble[number]
@@ -232,11 +239,7 @@ class Waits(WaitCase):
     def test_first_start_ends_with_the_file_initialize_and_an_observer_gives_the_reason_too(self):
         self.create(4, observers=(4,)).start(1, 2, 4, wait=False)
         self.reach(first_start=(1, 2, 4))
-        paths = [self.advice(number, "create the file initialize .* restart it. Here that is (.*)$") for number in (1, 2)]
-        for number, path in enumerate(paths, 1):
-            Path(path).touch()
-            self.ensemble[number].terminate()
-            self.ensemble[number].start()
+        self.declare_new(1, 2)
         self.assert_serves(())
 
     def test_first_start_ends_with_the_file_initialize_after_a_standalone_start_without_clients(self):
@@ -246,11 +249,7 @@ class Waits(WaitCase):
         self.configure((1,), voters=self.lines)
         self.ensemble.start(1, 2, wait=False)
         self.reach(first_start=(1, 2))
-        paths = [self.advice(number, "create the file initialize .* restart it. Here that is (.*)$") for number in (1, 2)]
-        for number, path in enumerate(paths, 1):
-            Path(path).touch()
-            self.ensemble[number].terminate()
-            self.ensemble[number].start()
+        self.declare_new(1, 2)
         self.assert_serves(())
 
     def test_files_differ_ends_when_all_servers_of_a_halved_ensemble_have_the_new_lines(self):
