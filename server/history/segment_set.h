@@ -69,7 +69,7 @@ class SegmentSet {
   Result<size_t> add(const Batches& batches);
   // The next writes yield to the log, with pieces of at least this size. Empty: they do not yield.
   void set_piece_bytes(std::optional<size_t> bytes) { piece_bytes_ = bytes; }
-  // Of the directory's device. It may be null.
+  // The write turns of the directory's device. It may be null.
   store::DiskTurns* turns() const { return turns_; }
   // Makes the added batches durable.
   Status sync();

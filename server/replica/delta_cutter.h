@@ -48,8 +48,8 @@ class DeltaCutter {
   void cut();
   // All that is left, however little, and at once.
   void flush();
-  // The same if little is left. Otherwise the next batches build it, so that a failover waits for no large
-  // delta.
+  // The same if little is left. Otherwise the next batches build it, so that a shutdown does not block the
+  // loop.
   void flush_soon();
   bool is_flushing() const { return state_.delta_begun() || (is_cut_wanted_ && may_cut()); }
   // The state is about to advance to `start`. It can change there without a transaction, in
@@ -93,7 +93,7 @@ class DeltaCutter {
   std::vector<znode::Delta> deltas_;
   Zxid last_cut_;
   EpochStart epoch_;
-  // Of the delta that is being built. Another epoch can begin before it is whole.
+  // These describe the open delta. Another epoch can begin before it is whole.
   Zxid open_zxid_;
   size_t open_bytes_ = 0;
   // Since the last delta

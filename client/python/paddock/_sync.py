@@ -310,7 +310,7 @@ class Calls:
         """Registers an instance until the result is closed. That of a crashed process stays until its session expires.
 
         `service` is a name such as "web", which stands for "/services/web", or such a path with another base. DNS, Consul's API,
-        `paddock service` and Curator see the instance. Of several connections that register one address and port, the last one
+        `paddock service` and Curator see the instance. If several connections register one address and port, the last one
         keeps the node, and an earlier one returns when that one leaves.
 
         With `healthy=False`, consumers omit the instance until set_healthy(True). It still replaces a healthy predecessor.

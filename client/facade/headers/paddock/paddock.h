@@ -509,7 +509,7 @@ class Connection {
   // Registers a healthy instance until the result ends, also through new sessions. The instance of a crashed
   // process stays until its session expires. `service` is a name such as "web", which stands for
   // "/services/web", or such a path with another base. DNS, Consul's API, `paddock service` and Curator see
-  // the instance. Its node is named ADDRESS:PORT. Of several sessions that register this name, the last one
+  // the instance. Its node is named ADDRESS:PORT. If several sessions register this name, the last one
   // keeps the node, and an earlier one returns when that one leaves.
   Expected<InstanceRegistration> register_instance(std::string_view service, const InstanceInfo& instance,
                                                    const Timeout& timeout = {}) const;
