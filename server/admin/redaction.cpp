@@ -9,10 +9,11 @@ namespace {
 
 constexpr const char* kHidden = "(hidden)";
 constexpr std::string_view kEtcdKeys = "/paddock-etcd/";  // as in znode/reserved.h
+constexpr std::string_view kEtcdUser = "etcd:";           // as in etcd::Calls::identify()
 
-// Besides `user` and `session`, these are free texts that can name a path or a user.
-bool is_sensitive(const logging::Event& event, std::string_view field) {
-  static constexpr std::array<std::string_view, 5> kFields = {"user", "session", "reads", "writes", "change"};
+// These fields can name any path, key or user.
+bool is_free_text(const logging::Event& event, std::string_view field) {
+  static constexpr std::array<std::string_view, 3> kFields = {"reads", "writes", "change"};
   return std::ranges::count(kFields, field) > 0 || (event.name == "sasl_failed" && field == "reason") ||
          (event.name == "client" && field == "remark") || (event.name == "not_restored" && field == "reason");
 }
@@ -22,7 +23,8 @@ bool is_sensitive(const logging::Event& event, std::string_view field) {
 Redaction::Redaction(const ServerView& view, Caller caller)
     : view_(view),
       caller_(std::move(caller)),
-      is_needed_(!view.permits(caller_, Permission::see_everything)) {}
+      is_needed_(!view.permits(caller_, Permission::see_everything)),
+      shows_sessions_(view.permits(caller_, Permission::see_sessions)) {}
 
 const std::string& Redaction::visible(const std::string& path) {
   const auto [entry, is_new] = paths_.try_emplace(path);
@@ -30,8 +32,12 @@ const std::string& Redaction::visible(const std::string& path) {
   return entry->second;
 }
 
-const Redaction::Requester& Redaction::anonymous(const Requester& client) {
-  if (!client || client->user.empty()) return client;
+bool Redaction::shows_user(std::string_view user) const {
+  return shows_sessions_ && !user.starts_with(kEtcdUser);
+}
+
+const Redaction::Requester& Redaction::visible(const Requester& client) {
+  if (!client || client->user.empty() || shows_user(client->user)) return client;
   Requester& replacement = clients_[client];
   if (!replacement)
     replacement = std::make_shared<const insight::Requester>(insight::Requester{client->address, kHidden});
@@ -42,7 +48,7 @@ insight::Samples Redaction::apply(insight::Samples samples) {
   if (!is_needed_) return samples;
   for (insight::Sample& sample : samples.items) {
     sample.path = visible(sample.path);
-    sample.client = anonymous(sample.client);
+    sample.client = visible(sample.client);
   }
   return samples;
 }
@@ -51,8 +57,8 @@ std::vector<insight::SlowRequest> Redaction::apply(std::vector<insight::SlowRequ
   if (!is_needed_) return requests;
   for (insight::SlowRequest& request : requests) {
     request.path = visible(request.path);
-    request.client = anonymous(request.client);
-    request.session = {};
+    request.client = visible(request.client);
+    if (!shows_sessions_) request.session = {};
   }
   return requests;
 }
@@ -62,7 +68,9 @@ std::vector<logging::Event> Redaction::apply(std::vector<logging::Event> events)
   for (logging::Event& event : events) {
     for (logging::Field& field : event.fields) {
       if (field.name == "path") field.value = visible(field.text());
-      if (is_sensitive(event, field.name)) field.value = std::string(kHidden);
+      if (is_free_text(event, field.name) || (field.name == "user" && !shows_user(field.text())) ||
+          (field.name == "session" && !shows_sessions_))
+        field.value = std::string(kHidden);
     }
   }
   return events;
@@ -80,7 +88,8 @@ std::vector<insight::LimitStatus> Redaction::apply(std::vector<insight::LimitSta
   }
   if (!is_needed_) return limits;
   for (insight::LimitStatus& status : limits) {
-    if (status.limit.of == insight::Limit::Of::user) status.limit.name = kHidden;
+    if (status.limit.of == insight::Limit::Of::user && !shows_user(status.limit.name))
+      status.limit.name = kHidden;
     if (status.limit.of == insight::Limit::Of::subtree) status.limit.name = visible(status.limit.name);
   }
   return limits;

@@ -1,10 +1,12 @@
 // Redaction: removes from diagnostics what a caller could not learn on the client port: protected paths, user
-// names and session ids. See Permission::see_everything.
+// names and session ids. See Permission::see_everything. With Permission::see_sessions, the users and session
+// ids of ZooKeeper's clients remain. etcd's keys and users, and the free texts of events, are still removed.
 //
 // Owner: one request. Threads: the replica's thread, because it reads the tree.
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -29,11 +31,13 @@ class Redaction {
   using Requester = std::shared_ptr<const insight::Requester>;
 
   const std::string& visible(const std::string& path);
-  const Requester& anonymous(const Requester& client);
+  bool shows_user(std::string_view user) const;
+  const Requester& visible(const Requester& client);
 
   const ServerView& view_;
   const Caller caller_;
   const bool is_needed_;
+  const bool shows_sessions_;
   std::unordered_map<std::string, std::string> paths_;
   std::unordered_map<Requester, Requester> clients_;
 };

@@ -36,6 +36,7 @@ struct Caller {
 enum class Permission : uint8_t {
   operate,         // change how the server serves: all permissions on "/"
   see_everything,  // a snapshot, and protected paths, user names and session ids in diagnostics
+  see_sessions,    // a reader's part of that: the user names and session ids of ZooKeeper's clients
   restore,
   bypass_etcd_auth,  // in addition, for a snapshot and a restore, which cover etcd's keys and users
   import_etcd,

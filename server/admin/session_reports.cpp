@@ -32,7 +32,7 @@ void keep_first_to_expire(std::vector<ServerView::Connection>& connections, Conn
 
 Report report_sessions(const ServerView& view, const http::Target& asked, const Caller& caller,
                        ConnectionId own) {
-  if (!view.permits(caller, Permission::see_everything))
+  if (!view.permits(caller, Permission::see_sessions) && !view.permits(caller, Permission::see_everything))
     return refusal_of("the users of sessions are shown only to administrators and readers");
   const auto from = parse_number(asked.parameter("from").value_or("0"));
   if (!from || *from < 0) return refusal_of("from must be the field next of an earlier reply");

@@ -15,7 +15,7 @@
 
 namespace paddock::admin {
 
-// Refuses a caller without Permission::see_everything. `own` is the caller's connection.
+// Requires Permission::see_sessions or see_everything of the caller. `own` is the caller's connection.
 Report report_sessions(const ServerView& view, const http::Target& asked, const Caller& caller,
                        ConnectionId own);
 

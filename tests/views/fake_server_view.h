@@ -24,6 +24,7 @@ struct FakeServerView : ServerView {
   std::optional<insight::Limit> set;
   Access access = Access::granted;
   bool is_restricted = false;  // then only paths below /public are visible
+  bool is_reader = false;
   int64_t shed = 0;
   int connection_resets = 0;
   int server_resets = 0;
@@ -59,6 +60,7 @@ struct FakeServerView : ServerView {
     return Caller{address};
   }
   bool permits(const Caller&, Permission permission) const override {
+    if (permission == Permission::see_sessions) return is_reader;
     return permission == Permission::operate ? access == Access::granted : !is_restricted;
   }
   std::string visible_path(const Caller&, std::string_view path) const override {

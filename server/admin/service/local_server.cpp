@@ -376,6 +376,9 @@ bool LocalServer::permits(const admin::Caller& caller, admin::Permission permiss
   const znode::State& state = parts_.replica.state();
   const znode::Identities who = identities_of(caller);
   if (permission == admin::Permission::operate) return zookeeper::has_all_rights(state, who);
+  // A reader loses see_everything as soon as etcd has keys, which it may not read.
+  if (permission == admin::Permission::see_sessions)
+    return znode::is_reader(who) && client_port_admits(caller);
   if (permission == admin::Permission::bypass_etcd_auth)
     return may_bypass_etcd_port(parts_.settings, state, caller, zookeeper::is_administrator(state, who));
   if (permission == admin::Permission::import_etcd && !may_import_past_etcd_port(parts_.settings, caller))

@@ -68,6 +68,7 @@ TEST_CASE("a refusal has the headers that RFC 9110 requires") {
 TEST_CASE("all permissions on the root do not suffice for a snapshot or a restore of a protected tree") {
   Asked asked;
   asked.is_restricted = true;
+  asked.is_reader = GENERATE(false, true);
   const http::Response refused = asked.ask("GET", "/commands/snapshot");
   CHECK(refused.status == 403);
   CHECK_THAT(refused.body, Catch::Contains("paddock.admin.trustRootAcl"));

@@ -147,6 +147,34 @@ TEST_CASE("a restricted caller sees no protected path, user name or session id")
   CHECK_THAT(everything(), Catch::Contains("/public/a"));
 }
 
+TEST_CASE("a restricted reader sees ZooKeeper's users and sessions, but no etcd user, key or free text") {
+  Watched watched;
+  watched.is_restricted = watched.is_reader = true;
+  const auto of_etcd = std::make_shared<const insight::Requester>(insight::Requester{"10.0.0.8", "etcd:eve"});
+  watched.sample(insight::Kind::read, "/public/a", 1);
+  watched.samples.push_back({Instant{}, 1, insight::Kind::read, "/paddock-etcd/secret", of_etcd, 1, 1500});
+  watched.slow = {{{}, {}, "getData", "/public/a", kClient, SessionId{0xabcdef}, 1},
+                  {{}, {}, "etcdRange", "/paddock-etcd/secret", of_etcd, {}, 1}};
+  const auto warning = logging::Level::warning;
+  watched.event_list = {{warning, "session_expired", {{"session", logging::hex(0xfedcba)}}, 1, 1},
+                        {warning, "login_changed", {{"user", "carol"}}, 2, 2},
+                        {warning, "login_changed", {{"user", "etcd:eve"}}, 3, 3},
+                        {warning, "operator_limit", {{"change", "etcd:eve: 1 requests a second"}}, 4, 4},
+                        {warning, "paths", {{"reads", "secret"}, {"writes", "secret"}}, 5, 5},
+                        {warning, "not_restored", {{"reason", "secret"}}, 6, 6}};
+  const auto from_peer = [&](const char* command) {
+    return json_text(report_for_peer(watched, request_for_peers(watched, command, {}, Caller{"10.0.0.1"}))());
+  };
+  const auto [reply, shown] = GENERATE_REF(table<std::string, std::string>({
+      {watched.get("top").dump(), "digest:alice"},
+      {from_peer("top"), "digest:alice"},
+      {watched.get("slow_requests").dump(), "0xabcdef"},
+      {watched.get("events").dump(), "0xfedcba"},
+      {from_peer("events"), "carol"},
+  }));
+  CHECK_THAT(reply, Catch::Contains(shown) && !Catch::Contains("secret") && !Catch::Contains("etcd:eve"));
+}
+
 TEST_CASE("the reply of a server that hides nothing is left out for a restricted caller") {
   Watched watched;
   watched.sample(insight::Kind::read, "/secret/key", 1);
