@@ -20,6 +20,9 @@ using client::OpCode;
 
 constexpr size_t kUsualNames = 100;
 constexpr size_t kMostNames = 500;
+// Locks reads the rest of a directory with one request. In pages, a directory that changes would be listed
+// on the loop once for each page.
+constexpr size_t kMostChildren = 20'000;
 constexpr size_t kMostNodes = 200;
 // So much is shown of a node that is one among many.
 constexpr size_t kGlimpseBytes = 4096;
@@ -100,6 +103,9 @@ Json page_of(const std::vector<std::string_view>& names, std::string_view part, 
 Result<PageQuestion> ask_for_children(const http::Request& request) {
   const auto path = path_in(request);
   if (!path) return path.fault();
+  const std::string order_name = request.target.parameter("order").value_or("bytes");
+  if (order_name != "bytes" && order_name != "numeric") return make_fault("`order` must be bytes or numeric");
+  const NameOrder order = order_name == "numeric" ? NameOrder::numeric : NameOrder::bytes;
   const auto listing = std::make_shared<std::shared_ptr<Listing>>();
   PageQuestion question;
   question.frames = {frame_of(OpCode::exists, *path)};
@@ -117,12 +123,12 @@ Result<PageQuestion> ask_for_children(const http::Request& request) {
     notebook.listing = (*listing)->bytes() <= kMostKeptBytes ? *listing : nullptr;
     return {};
   };
-  const size_t most = std::min(number_in(request, "count", kUsualNames), kMostNames);
+  const size_t most = std::min(number_in(request, "count", kUsualNames), kMostChildren);
   question.answer = [path = *path, listing, part = to_lower(request.target.parameter("match").value_or("")),
-                     from = number_in(request, "from", 0),
+                     from = number_in(request, "from", 0), order,
                      most](const Replies& replies, ConsoleSessionState&) {
     if (!*listing) return refused(replies.back().err, path);
-    return answer_of(page_of((*listing)->names(), part, from, most));
+    return answer_of(page_of((*listing)->names(order), part, from, most));
   };
   return question;
 }

@@ -9,13 +9,18 @@
 
 namespace paddock::console {
 
-const std::vector<std::string_view>& Listing::names() {
-  if (std::exchange(is_read_, true)) return names_;
-  const auto response = jute::decoded<client::GetChildren2Response>(reply_);
-  if (!response) return names_;
-  names_.reserve(response->children.size());
-  for (const jute::Text& name : response->children) names_.push_back(name.view());
-  std::sort(names_.begin(), names_.end());
+const std::vector<std::string_view>& Listing::names(NameOrder order) {
+  if (order_ == order) return names_;
+  if (!std::exchange(order_, order)) {
+    const auto response = jute::decoded<client::GetChildren2Response>(reply_);
+    if (!response) return names_;
+    names_.reserve(response->children.size());
+    for (const jute::Text& name : response->children) names_.push_back(name.view());
+  }
+  if (order == NameOrder::numeric)
+    std::sort(names_.begin(), names_.end(), precedes_numerically);
+  else
+    std::sort(names_.begin(), names_.end());
   return names_;
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "protocol/client/records.h"
+#include "server/console/name_order.h"
 
 namespace paddock::console {
 
@@ -25,14 +27,14 @@ class Listing {
   // Any thread.
   bool holds(std::string_view path, const client::Stat& stat) const { return path == path_ && stat == stat_; }
   size_t bytes() const { return reply_.size(); }
-  // Sorted. On one thread.
-  const std::vector<std::string_view>& names();
+  // Sorts the names unless the last call had the same order. On one thread, which is not the loop's.
+  const std::vector<std::string_view>& names(NameOrder order);
 
  private:
   const std::string path_;
   const client::Stat stat_;
   const std::string reply_;
-  bool is_read_ = false;
+  std::optional<NameOrder> order_;       // none: `reply_` has not been decoded
   std::vector<std::string_view> names_;  // into `reply_`
 };
 

@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.admin import AdminCase
 from harness.benchmark import cpu_seconds
-from harness.console import Visitor, own_findings
+from harness.console import Visitor, create_all, own_findings
 from harness.dynamic import DynamicEnsemble
 from harness.http import ask
 from harness.servers import free_port
@@ -136,6 +136,16 @@ class Questions(AdminCase):
         client.create("/many/A")
         self.assertEqual(visitor.send("children", path="/many", count=1)["names"], ["A"])
         self.assertEqual(visitor.send("children", path="/none")["error"], "NoNode")
+
+    def test_children_are_sorted_by_their_numbers_on_request(self):
+        names = [f"partition-{number}" for number in range(1200)]
+        create_all(self.client(self.start()), ["/topic", *(f"/topic/{name}" for name in names)])
+        visitor = Visitor(self.port)
+        pages = [visitor.send("children", path="/topic", order="numeric", count=500, **{"from": first}) for first in (0, 500, 1000)]
+        self.assertEqual([name for page in pages for name in page["names"]], names)
+        self.assertEqual(visitor.send("children", path="/topic", count=1200)["names"], sorted(names))
+        self.assertEqual(visitor.send("children", path="/topic", order="numeric", match="-11", count=2)["names"], ["partition-11", "partition-110"])
+        self.assertEqual(visitor.send("children", path="/topic", order="size")["error"], "BadRequest")
 
     def test_a_refresh_closes_no_other_session_to_log_in(self):
         self.start()
