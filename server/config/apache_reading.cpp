@@ -20,21 +20,6 @@ enum class ApacheSource {
   nowhere,      // only Paddock has it
 };
 
-// Besides the keys that Paddock reads only from the file too (has_field).
-constexpr auto kApacheFileKeys = std::to_array<std::string_view>({
-    "connectToLearnerMasterLimit",
-    "electionAlg",
-    "localSessionsEnabled",
-    "localSessionsUpgradingEnabled",
-    "observerMasterPort",
-    "oraclePath",
-    "peerType",
-    "portUnification",
-    "quorumListenOnAllIPs",
-    "sslQuorum",
-    "sslQuorumReloadCertFiles",
-});
-
 constexpr auto kApacheBareOptions = std::to_array<std::string_view>({
     "java.security.auth.login.config",
     "jute.maxbuffer",
@@ -54,8 +39,11 @@ bool is_paddocks_own(std::string_view key) {
 ApacheSource apache_source_of(std::string_view key) {
   if (is_paddocks_own(key)) return ApacheSource::nowhere;
   if (std::ranges::count(kApacheBareOptions, key) > 0) return ApacheSource::bare_option;
-  const bool is_in_file = std::ranges::count(kApacheFileKeys, key) > 0 || key.starts_with("quorum.auth.") ||
-                          key.starts_with("metricsProvider.");
+  const KnownKey* const known = find_known_key(key);
+  const bool is_parsed =
+      known != nullptr && (known->kind == ValueKind::number || known->kind == ValueKind::boolean);
+  const bool is_in_file = is_parsed || key == "oraclePath" || key == "peerType" ||
+                          key.starts_with("quorum.auth.") || key.starts_with("metricsProvider.");
   return is_in_file ? ApacheSource::file : ApacheSource::property;
 }
 
@@ -101,7 +89,7 @@ std::string difference_in_value(const Config& config, const std::string& key, co
 
 bool is_obeyed(const std::string& key) {
   if (has_field(key) || key == "dynamicConfigFile") return false;  // as a property
-  if (const KnownKey* const known = find_known_key(key)) return known->effect == Effect::full;
+  if (const KnownKey* const known = find_known_key(key)) return known->effect != Effect::none;
   return key.starts_with("authProvider.") || key.starts_with("superUser.");
 }
 
@@ -135,7 +123,7 @@ std::vector<std::string> differences_from_apache(const Config& config) {
   std::vector<std::string> only_apache;
   for (const auto& [key, ours] : config.properties) {
     const KnownKey* const known = find_known_key(key);
-    if (known != nullptr && known->effect != Effect::full) only_apache.push_back(key);
+    if (known != nullptr && known->effect == Effect::none) only_apache.push_back(key);
     // The name of such a key says that only Paddock reads it.
     if (!is_obeyed(key) || key.starts_with("paddock.")) continue;
     if (apache_source_of(key) == ApacheSource::nowhere) {
@@ -163,9 +151,8 @@ std::vector<std::string> differences_from_apache(const Config& config) {
 
 bool exceeds_apache_buffer(const Config& config) {
   constexpr int64_t kApacheDefault = 0xfffff;
-  const std::string key = "jute.maxbuffer";
-  const auto ours = config.number(key, kApacheDefault);
-  const Config::Property* const option = apache_value_of(config, key);
+  const auto ours = config.number("jute.maxbuffer");
+  const Config::Property* const option = apache_value_of(config, "jute.maxbuffer");
   const auto theirs = option == nullptr ? std::nullopt : parse_decoded(trim(option->value));
   return ours && *ours > theirs.value_or(kApacheDefault);
 }

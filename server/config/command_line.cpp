@@ -100,7 +100,7 @@ Status read_myid(Config& config, const CommandLine& command_line) {
     if (!self) return make_fault("paddock.ownServer: {}", self.fault().message);
     config.unlisted_self = std::move(*self);
   }
-  if (config.flag("extendedTypesEnabled", false) && *id > 254) {
+  if (config.flag("extendedTypesEnabled") && *id > 254) {
     return make_fault("{}: with extendedTypesEnabled, myid must be at most 254, but it is {}", path, *id);
   }
   config.server_id = *id;

@@ -13,30 +13,31 @@
 
 #include "protocol/base/result.h"
 #include "protocol/membership/membership.h"
+#include "server/config/known_keys.h"
 
 namespace paddock::config {
 
 struct Config {
-  // zoo.cfg's own keys
+  // zoo.cfg's own keys. parse_config() first sets those that have a default in key_table.h.
   int32_t client_port = -1;         // -1: no plain port
   std::string client_port_address;  // empty: any
   int32_t secure_client_port = -1;
   std::string secure_client_port_address;
   std::string data_dir;
   std::string data_log_dir;  // as data_dir if not given
-  int32_t tick_ms = 3000;
+  int32_t tick_ms = 0;
   int32_t init_limit_ticks = 0;
   int32_t sync_limit_ticks = 0;
-  int32_t max_client_connections = 60;  // per address, 0: no limit
-  int32_t min_session_timeout_ms = -1;
-  int32_t max_session_timeout_ms = -1;
-  int32_t client_port_listen_backlog = -1;
-  bool standalone_enabled = true;
+  int32_t max_client_connections = 0;  // per address, 0: no limit
+  int32_t min_session_timeout_ms = 0;
+  int32_t max_session_timeout_ms = 0;
+  int32_t client_port_listen_backlog = 0;
+  bool standalone_enabled = false;
   bool reconfig_enabled = false;
-  std::vector<std::string> four_letter_whitelist = {"srvr"};  // "*": all
-  zab::Membership membership;                                 // empty: standalone
-  std::string file;                                           // zoo.cfg; empty: there is none
-  int64_t server_id = 0;                                      // myid; 0 stand-alone
+  std::vector<std::string> four_letter_whitelist;  // "*": all
+  zab::Membership membership;                      // empty: standalone
+  std::string file;                                // zoo.cfg; empty: there is none
+  int64_t server_id = 0;                           // myid; 0 stand-alone
   std::optional<zab::Member> unlisted_self;  // paddock.ownServer, if `membership` lacks this server
 
   // Properties without the prefix "zookeeper.": from zoo.cfg (every key without a field above) and -D, which
@@ -61,15 +62,23 @@ struct Config {
 
   // Requires: !is_standalone().
   const zab::Member& self() const { return unlisted_self ? *unlisted_self : membership.members.at(ServerId{server_id}); }
-  bool has_member_changes() const { return !is_standalone() && flag("paddock.etcd.memberChanges", false); }
-  std::optional<std::string> property(const std::string& name) const;
-  // Decimal, or hex behind 0x as Java's Integer.getInteger takes it. A fault names the property and where it
-  // was set.
-  Result<int64_t> number(const std::string& name, int64_t otherwise) const;
-  // As number(); a value outside of [least, most] is a fault too.
-  Result<int64_t> number_in(const std::string& name, int64_t otherwise, int64_t least, int64_t most) const;
+  bool has_member_changes() const;
+
+  // What the operator has set.
+  std::optional<std::string> property(KeyName key) const;
+  // The declared default that applies to this configuration. Empty if the key has none.
+  std::string default_of(KeyName key) const;
+  // What the operator has set, or else the default.
+  std::string text(KeyName key) const { return property(key).value_or(default_of(key)); }
+  // Decimal, or hex behind 0x as Java's Integer.getInteger takes it. A value outside of the declared range is
+  // a fault too.
+  Result<int64_t> number(NumberKey key) const;
+  Result<int64_t> number(ComputedNumberKey key, int64_t otherwise) const;
   // Only "true" is true, in any letter case, as in Java.
-  bool flag(const std::string& name, bool otherwise) const;
+  bool flag(FlagKey key) const;
+  bool flag(ComputedFlagKey key, bool otherwise) const;
+  // "zoo.cfg:12: KEY: WHY", without the place if the property is not set.
+  Fault fault(KeyName key, std::string_view why) const;
 
   // No ensemble is configured, or one of a single voter that may run alone (standaloneEnabled).
   bool is_standalone() const;

@@ -1,6 +1,7 @@
 #include <algorithm>
-#include <limits>
+#include <variant>
 
+#include "protocol/base/check.h"
 #include "protocol/base/text.h"
 #include "protocol/config/text_file.h"
 #include "protocol/membership/membership_lines.h"
@@ -15,48 +16,31 @@
 namespace paddock::config {
 namespace {
 
-struct NumberField {
-  std::string_view key;
-  int32_t Config::*field;
-  int64_t least;
-  int64_t most;
+struct Field {
+  KeyName key;
+  std::variant<int32_t Config::*, std::string Config::*, bool Config::*> member;
 };
-constexpr int64_t kIntMax = std::numeric_limits<int32_t>::max();
-constexpr auto kNumberFields = std::to_array<NumberField>({
-    {"clientPort", &Config::client_port, 0, 65535},
-    {"secureClientPort", &Config::secure_client_port, 0, 65535},
-    {"tickTime", &Config::tick_ms, 1, kIntMax},
-    {"initLimit", &Config::init_limit_ticks, 0, kIntMax},
-    {"syncLimit", &Config::sync_limit_ticks, 0, kIntMax},
-    {"maxClientCnxns", &Config::max_client_connections, 0, kIntMax},
-    {"minSessionTimeout", &Config::min_session_timeout_ms, -1, kIntMax},
-    {"maxSessionTimeout", &Config::max_session_timeout_ms, -1, kIntMax},
-    {"clientPortListenBacklog", &Config::client_port_listen_backlog, -1, kIntMax},
-});
-
-struct TextField {
-  std::string_view key;
-  std::string Config::*field;
-};
-constexpr auto kTextFields = std::to_array<TextField>({
+constexpr auto kFields = std::to_array<Field>({
+    {"clientPort", &Config::client_port},
+    {"secureClientPort", &Config::secure_client_port},
+    {"tickTime", &Config::tick_ms},
+    {"initLimit", &Config::init_limit_ticks},
+    {"syncLimit", &Config::sync_limit_ticks},
+    {"maxClientCnxns", &Config::max_client_connections},
+    {"minSessionTimeout", &Config::min_session_timeout_ms},
+    {"maxSessionTimeout", &Config::max_session_timeout_ms},
+    {"clientPortListenBacklog", &Config::client_port_listen_backlog},
     {"clientPortAddress", &Config::client_port_address},
     {"secureClientPortAddress", &Config::secure_client_port_address},
     {"dataDir", &Config::data_dir},
     {"dataLogDir", &Config::data_log_dir},
-});
-
-struct FlagField {
-  std::string_view key;
-  bool Config::*field;
-};
-constexpr auto kFlagFields = std::to_array<FlagField>({
     {"standaloneEnabled", &Config::standalone_enabled},
     {"reconfigEnabled", &Config::reconfig_enabled},
 });
 
-template <class Table>
-auto find_field(const Table& table, std::string_view key) {
-  return std::find_if(table.begin(), table.end(), [&](const auto& entry) { return entry.key == key; });
+const Field* find_field(std::string_view key) {
+  const auto* found = std::ranges::find(kFields, key, [](const Field& field) { return field.key.name; });
+  return found == kFields.end() ? nullptr : found;
 }
 
 std::optional<bool> parse_boolean(std::string_view text) {
@@ -84,33 +68,27 @@ Status check_meaning(std::string_view key, std::string_view value) {
   return ok_status();
 }
 
-// Sets a field of Config if `key` has one; `mine` says whether it has.
-Status set_field(Config& config, std::string_view key, std::string_view value, bool& mine) {
-  mine = true;
-  if (const auto number = find_field(kNumberFields, key); number != kNumberFields.end()) {
+Status set_field(Config& config, const Field& field, std::string_view value) {
+  if (const auto* number = std::get_if<int32_t Config::*>(&field.member)) {
     const auto parsed = parse_number(value);
-    if (!parsed || *parsed < number->least || *parsed > number->most) {
-      return make_fault("'{}' is not a number from {} to {}", value, number->least, number->most);
+    const auto [least, most] = range_of(field.key);
+    if (!parsed || *parsed < least || *parsed > most) {
+      return make_fault("'{}' is not a number from {} to {}", value, least, most);
     }
-    config.*(number->field) = static_cast<int32_t>(*parsed);
-  } else if (const auto text = find_field(kTextFields, key); text != kTextFields.end()) {
-    config.*(text->field) = std::string(value);
-  } else if (const auto flag = find_field(kFlagFields, key); flag != kFlagFields.end()) {
+    config.**number = static_cast<int32_t>(*parsed);
+  } else if (const auto* flag = std::get_if<bool Config::*>(&field.member)) {
     const auto parsed = parse_boolean(value);
     if (!parsed) return make_fault("'{}' is neither true nor false", value);
-    config.*(flag->field) = *parsed;
+    config.**flag = *parsed;
   } else {
-    mine = false;
+    config.*std::get<std::string Config::*>(field.member) = value;
   }
   return ok_status();
 }
 
 // As Java's resolver reads it: an address of no letters is this machine's own.
-void close_empty_addresses(Config& config, std::string_view key, const std::string& place) {
-  const auto field = find_field(kTextFields, key);
-  const bool is_address = key == "clientPortAddress" || key == "secureClientPortAddress";
-  if (!is_address || !(config.*(field->field)).empty()) return;
-  config.*(field->field) = "127.0.0.1";
+void close_empty_address(Config& config, const Field& field, const std::string& place) {
+  config.*std::get<std::string Config::*>(field.member) = "127.0.0.1";
   config.remarks.push_back(
       place + "empty, so only clients on this machine are served; remove the line to serve all clients");
 }
@@ -136,10 +114,9 @@ Status apply_line(Config& config, zab::MembershipLines& ensemble, const Property
   const std::string_view value = trim(line.value);
   const std::string place = fmt::format("{}: {}: ", source, key);
   remark_on_line(config, line, place);
-  bool mine = false;
-  if (auto set = set_field(config, key, value, mine); !set) return set;
-  if (mine) {
-    close_empty_addresses(config, key, place);
+  if (const Field* const field = find_field(key)) {
+    if (!key.ends_with("PortAddress") || !value.empty()) return set_field(config, *field, value);
+    close_empty_address(config, *field, place);
     return ok_status();
   }
   if (zab::MembershipLines::is_mine(key)) return ensemble.add(key, value);
@@ -156,11 +133,16 @@ Status apply_line(Config& config, zab::MembershipLines& ensemble, const Property
   return ok_status();
 }
 
+void set_defaults(Config& config) {
+  for (const Field& field : kFields) {
+    const std::string value = config.default_of(field.key);
+    if (!value.empty()) PADDOCK_CHECK(set_field(config, field, value).ok(), "{}", field.key.name);
+  }
+}
+
 void set_whitelist(Config& config) {
-  const auto list = config.property("4lw.commands.whitelist");
-  if (!list) return;
-  config.four_letter_whitelist.clear();
-  for (const auto word : parts_of(*list, ',')) config.four_letter_whitelist.emplace_back(word);
+  const std::string list = config.text("4lw.commands.whitelist");
+  for (const auto word : parts_of(list, ',')) config.four_letter_whitelist.emplace_back(word);
 }
 
 // What is not set may only be written otherwise.
@@ -204,9 +186,7 @@ void remark_on_lone_server(Config& config, const std::vector<PropertyLine>& line
 }  // namespace
 
 bool has_field(std::string_view key) {
-  return find_field(kNumberFields, key) != kNumberFields.end() ||
-         find_field(kTextFields, key) != kTextFields.end() ||
-         find_field(kFlagFields, key) != kFlagFields.end();
+  return find_field(key) != nullptr;
 }
 
 Result<Config> parse_config(std::string_view text, const std::string& file,
@@ -221,6 +201,7 @@ Result<Config> parse_config_with(std::string_view text, const std::string& file,
   auto lines = parse_properties(text);
   if (!lines) return make_fault("{}, {}", file, lines.fault().message);
   Config config;
+  set_defaults(config);
   remark_on_legacy_text(config, text, file);
   const std::vector<std::string_view> text_lines = natural_lines(text);
   zab::MembershipLines ensemble;

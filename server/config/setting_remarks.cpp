@@ -62,9 +62,7 @@ void remark_on(Config& config, const Feature& feature) {
   std::string keys;
   std::string source;
   for (const auto& [key, property] : config.properties) {
-    const KnownKey* const known = find_known_key(key);
-    const bool is_missed = known == nullptr || known->effect == Effect::missing;
-    if (!key.starts_with(feature.group) || !is_missed) continue;
+    if (!key.starts_with(feature.group) || find_known_key(key) != nullptr) continue;
     if (keys.empty()) source = property.source;
     keys += (keys.empty() ? "" : ", ") + key;
   }
@@ -100,7 +98,7 @@ std::string remark_on_value(std::string_view key, std::string_view value) {
   if (std::any_of(kDisguised.begin(), kDisguised.end(), holds))
     return "it contains a typographic space or quote, perhaps copied from a web page, which is part of the "
            "value, as in ZooKeeper";
-  return kind == ValueKind::text ? remark_on_text(key, value) : std::string();
+  return kind == ValueKind::text || kind == ValueKind::share ? remark_on_text(key, value) : std::string();
 }
 
 void remark_on_missing_features(Config& config) {

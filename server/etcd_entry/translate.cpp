@@ -71,18 +71,20 @@ class Translator {
 
  private:
   // PADDOCK_SETTINGS is added first, and so takes precedence.
-  void set(const std::string& key, const auto& value) {
-    result_.settings.try_emplace(key, fmt::format("{}", value));
+  void set(config::KeyName key, const auto& value) {
+    result_.settings.try_emplace(std::string(key.name), fmt::format("{}", value));
   }
 
-  bool is_on(const std::string& key) const {
-    const auto found = result_.settings.find(key);
+  bool is_on(config::KeyName key) const {
+    const auto found = result_.settings.find(std::string(key.name));
     return found != result_.settings.end() && to_lower(found->second) == "true";
   }
 
-  void set_within(const char* key, const char* flag, int64_t value, int64_t least, int64_t most) {
-    const int64_t limited = std::clamp(value, least, most);
-    if (limited != value) notice(flag, fmt::format("it is out of range, so {} is {}", key, limited));
+  void set_within(config::NumberKey key, const char* flag, int64_t value,
+                  std::optional<config::Range> narrower = {}) {
+    const config::Range range = narrower.value_or(config::range_of(key));
+    const int64_t limited = std::clamp(value, range.least, range.most);
+    if (limited != value) notice(flag, fmt::format("it is out of range, so {} is {}", key.name, limited));
     set(key, limited);
   }
 
@@ -101,7 +103,7 @@ class Translator {
     return !result_.cluster.is_alone() || to_lower(result_.settings.at("standaloneEnabled")) == "false";
   }
 
-  Status add_own_port(const char* variable, const char* port_key, const char* address_key) {
+  Status add_own_port(const char* variable, config::KeyName port_key, config::KeyName address_key) {
     const std::string value = variable_of(environment_, variable);
     if (value.empty()) return ok_status();
     auto address = split_host_port(value);
@@ -163,7 +165,7 @@ class Translator {
     if (!cluster.lone_peer_url.empty()) set("paddock.etcd.advertisePeerUrl", cluster.lone_peer_url);
     set("paddock.etcd.memberChanges", true);
     if (const auto learners = flags_.number("max-learners"))
-      set_within("paddock.etcd.maxLearners", "max-learners", *learners, 0, 32);
+      set_within("paddock.etcd.maxLearners", "max-learners", *learners);
     if (flags_.text("strict-reconfig-check") == "false") set("paddock.etcd.strictReconfigCheck", false);
     return ok_status();
   }
@@ -377,7 +379,7 @@ class Translator {
       if (!option.starts_with("ttl=")) continue;
       const int64_t ms = parse_duration_ms(option.substr(4)).value_or(0);
       if (ms <= 0) return flags_.fault(kToken, fmt::format("'{}' is not a positive duration", option));
-      set_within("paddock.etcd.tokenTtlSeconds", kToken, (ms + 999) / 1000, 1, 31'536'000);
+      set_within("paddock.etcd.tokenTtlSeconds", kToken, (ms + 999) / 1000);
     }
     return ok_status();
   }
@@ -410,27 +412,26 @@ class Translator {
       interval_ms = interval_ms > 0 ? std::min(interval_ms, hash_ms) : hash_ms;
     }
     if (interval_ms > 0)
-      set_within("paddock.scrub.intervalSeconds", "corrupt-check-time", interval_ms / 1000, 1, 31'536'000);
+      set_within("paddock.scrub.intervalSeconds", "corrupt-check-time", interval_ms / 1000,
+                 config::Range{1, 31'536'000});
     return ok_status();
   }
 
   Status add_limits() {
     struct Limit {
       const char* flag;
-      const char* key;
-      int64_t least;
-      int64_t most;
+      config::NumberKey key;
     };
     constexpr auto kLimits = std::to_array<Limit>({
-        {"max-request-bytes", "paddock.etcd.maxRequestBytes", 1024, 16 << 20},
-        {"max-txn-ops", "paddock.etcd.maxTxnOps", 1, 16'384},
-        {"max-concurrent-streams", "paddock.etcd.maxStreams", 1, 1'000'000},
-        {"auth-token-ttl", "paddock.etcd.tokenTtlSeconds", 1, 31'536'000},
+        {"max-request-bytes", "paddock.etcd.maxRequestBytes"},
+        {"max-txn-ops", "paddock.etcd.maxTxnOps"},
+        {"max-concurrent-streams", "paddock.etcd.maxStreams"},
+        {"auth-token-ttl", "paddock.etcd.tokenTtlSeconds"},
     });
     // 0 stands for the default.
     for (const Limit& limit : kLimits) {
       if (const int64_t value = flags_.number(limit.flag).value_or(0); value != 0)
-        set_within(limit.key, limit.flag, value, limit.least, limit.most);
+        set_within(limit.key, limit.flag, value);
     }
     // As in etcd, the default replaces an invalid cost. The nearest valid one would be weak, or take days.
     if (const int64_t cost = flags_.number("bcrypt-cost").value_or(0); cost >= 4 && cost <= 31) {
@@ -446,7 +447,7 @@ class Translator {
       set("paddock.etcd.quotaBytes", std::clamp<int64_t>(quota, 0, kMaxSize));
     constexpr const char* kProgress = "watch-progress-notify-interval";
     if (const int64_t interval_ms = parse_duration_ms(flags_.text(kProgress)).value_or(0); interval_ms > 0)
-      set_within("paddock.etcd.progressIntervalMs", kProgress, interval_ms, 100, kMaxInt);
+      set_within("paddock.etcd.progressIntervalMs", kProgress, interval_ms);
     if (flags_.is_on("unsafe-no-fsync")) set("forceSync", "no");
     return ok_status();
   }
@@ -464,9 +465,9 @@ class Translator {
       return flags_.fault(kRetention, fmt::format("'{}' is neither a number nor a duration", retention));
     if (*ms == 0) return ok_status();
     if (mode == "periodic") {
-      set_within("paddock.etcd.autoCompactionSeconds", kRetention, (*ms + 999) / 1000, 1, kMaxInt);
+      set_within("paddock.etcd.autoCompactionSeconds", kRetention, (*ms + 999) / 1000);
     } else if (count) {
-      set_within("paddock.etcd.autoCompactionRevisions", kRetention, *count, 1, kMaxSize);
+      set_within("paddock.etcd.autoCompactionRevisions", kRetention, *count);
     } else {
       // etcd reads the nanoseconds as revisions, which amounts to the same.
       notice(kRetention, "nothing is compacted, because the mode revision needs a number of revisions");

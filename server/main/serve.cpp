@@ -287,7 +287,7 @@ void open_store(Run& run) {
     });
   }
   if (!store) refuse(kBadDataDirectory, store.fault(), audit);
-  if (origin.config.flag("paddock.etcd.memberChanges", false)) {
+  if (origin.config.flag("paddock.etcd.memberChanges")) {
     if (auto alone = expect_no_later_members(settings, state, recovered); !alone)
       refuse(kBadDataDirectory, alone.fault(), audit);
   }

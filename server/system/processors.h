@@ -6,8 +6,6 @@
 
 namespace paddock {
 
-inline constexpr int64_t kMaxIoThreads = 64;
-
 // The processors in the affinity mask, or the control group's quota if that is lower. At least 1.
 int64_t available_processors();
 

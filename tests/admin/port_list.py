@@ -21,6 +21,7 @@ from harness.ensemble import Ensemble
 from harness.etcd_gateway import Gateway
 from harness.http import ask
 from harness.keys import Keys
+from harness.known_keys import known_keys
 from harness.servers import free_port
 
 TOP = Path(__file__).resolve().parents[2]
@@ -128,8 +129,8 @@ class EveryPort(AdminCase):
         forwarded = {"paddock.sharedPeerPort": "true", "paddock.peerListenPort": free_port()}
         listed |= checked_ports(check(self.directory, members[0].settings | forwarded)[1])
         declared = {(name, key) for name, key, _ in listed}
-        known = re.findall(r'(?m)^ *\{"([^"]+(?:Port|\.port|Urls))"(?!, kFlag|.*Effect::none)',
-                           (TOP / "server/config/known_keys.cpp").read_text())
+        known = [name for name, key in known_keys(cases.options.server).items()
+                 if name.endswith(("Port", ".port", "Urls")) and key.kind != "flag" and key.has_effect]
         self.assertEqual(set(known), {key for _, key in declared} - {"server.N"},
                          "declare each port in server/config/settings/port_list.cpp, and enable it in this test")
         table = (TOP / "docs/security.md").read_text().split("## Ports")[1].split("\n#")[0]
@@ -281,8 +282,8 @@ class SecuritySettings(AdminCase):
         return "\n".join(line for line in output.splitlines() if line.endswith("without effect"))
 
     def test_every_tls_key_is_reported_on_a_server_without_tls(self):
-        known = re.findall(r'(?m)^ *\{"((?:[\w.]+\.)?ssl\.[^"]+)"(, k\w+)?\}', (TOP / "server/config/known_keys.cpp").read_text())
-        settings = {key: {"": "x", ", kFlag": "true"}.get(kind, 1) for key, kind in known}
+        settings = {name: {"text": "x", "flag": "true"}.get(key.kind, 1) for name, key in known_keys(cases.options.server).items()
+                    if ".ssl." in "." + name and key.has_effect}
         self.assertGreater(len(settings), 50)
         self.assertEqual(set(settings) - set(re.split(r"[,\s]+", self.ignored(settings))), set())
 

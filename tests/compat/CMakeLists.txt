@@ -13,7 +13,9 @@ endfunction()
 
 set(compat "${CMAKE_CURRENT_SOURCE_DIR}")
 paddock_add_test(NAME differential_comparison COMMAND ${PADDOCK_PYTHON} "${compat}/differential/test_compare.py")
-paddock_add_test(NAME documented_keys COMMAND ${PADDOCK_PYTHON} "${compat}/documented_keys.py")
+add_executable(print_keys print_keys.cpp)
+paddock_link(print_keys PRIVATE server/config paddock_test_flags)
+paddock_add_test(NAME documented_keys COMMAND ${PADDOCK_PYTHON} "${compat}/documented_keys.py" $<TARGET_FILE:print_keys>)
 set_tests_properties(differential_comparison documented_keys PROPERTIES LABELS compat)
 paddock_black_box(differential_self LABELS compat
   COMMAND "${compat}/differential/run.py" apache --operations 3000)

@@ -4,7 +4,7 @@
   apache_keys.py SERVER [--directory DIR] [test names]
   apache_keys.py --list apache-3.10.0 > apache_keys.txt       after scripts/fetch-peer zookeeper 3.10.0; needs javap
 
-A key that is missing goes into server/config/known_keys.cpp. If Paddock cannot obey it and it restricts access, it also goes into
+A key that is missing goes into server/config/key_table.h. If Paddock cannot obey it and it restricts access, it also goes into
 unsupported_restrictions() in server/config/settings/security_checks.cpp.
 """
 import re
@@ -18,6 +18,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
 from harness.java import jdk_tool
+from harness.known_keys import known_keys
 from harness.servers import apache_classpath
 
 LIST = Path(__file__).with_suffix(".txt")
@@ -93,19 +94,17 @@ class ApacheKeys(ServerCase):
         self.assertGreater(len(stored_keys()), 240)
 
     def test_every_key_is_obeyed_or_named(self):
-        known = set(re.findall(r'(?m)^ *\{"([^"]+)"', (TOP / "server/config/known_keys.cpp").read_text()))
-        for key in stored_keys().keys() - known:
+        for key in stored_keys().keys() - known_keys(cases.options.server).keys():
             with self.subTest(key):
                 # Only a JVM's own properties are not in the table. They are named when they are given.
                 self.assertEqual(stored_keys()[key], {"bare"})
                 self.assertIn(key, self.check(options=[f"-D{key}=true"]))
 
     def test_check_names_a_key_exactly_where_apache_does_not_look_for_it(self):
-        table = (TOP / "server/config/known_keys.cpp").read_text()
-        kinds = dict(re.findall(r'(?m)^ *\{"([^"]+)"(?:, (k\w+))?\},$', table))
+        kinds = {name: key.kind for name, key in known_keys(cases.options.server).items() if key.has_effect}
         for key in "dataDir", "dynamicConfigFile", "peerType":  # 3 is no value for them
             del kinds[key]
-        values = {key: "true" if kind in ("kFlag", "kBoolean") else "3" for key, kind in kinds.items()
+        values = {key: "true" if kind in ("flag", "boolean") else "3" for key, kind in kinds.items()
                   if not key.startswith("paddock.")}
         for place, said in (("line", self.check(lines=[f"{key}={value}" for key, value in values.items()])),
                             ("prefixed", self.check(options=[f"-Dzookeeper.{key}={value}" for key, value in values.items()])),

@@ -1,13 +1,16 @@
 #!/usr/bin/python3
 """The manual has every setting, log event and four-letter word of the server, and none that the server does not have.
 
-docs/configuration.md is held against server/config and the keys that SIGHUP takes over, docs/log-events.md against the names and fields of
+docs/configuration.md is held against what print_keys, whose path is the argument, reports, docs/log-events.md against the names and fields of
 the events that the server logs, and docs/admin-port.md against the words that it knows.
 """
 import re
 import sys
 from pathlib import Path
 from typing import NamedTuple
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness.known_keys import known_keys
 
 TOP = Path(__file__).resolve().parents[2]
 KEYS, EVENTS, WORDS = "docs/configuration.md", "docs/log-events.md", "docs/admin-port.md"
@@ -54,7 +57,7 @@ def table(path, name):
 # --- Settings
 
 def documented_keys(text):
-    """Of each table with a column `Key`: key -> the section, and whether SIGHUP takes it over."""
+    """Of each table with a column `Key`: key -> the section, whether SIGHUP takes it over, and the default."""
     keys, section, columns = {}, "", None
     for line in text.splitlines():
         cells = [cell.strip() for cell in line.strip("|").split("|")]
@@ -66,23 +69,26 @@ def documented_keys(text):
             columns = cells
         elif columns[0] == "Key":
             reloads = dict(zip(columns, cells)).get("SIGHUP") == "yes"
-            keys.update({key: (section, reloads) for key in re.findall(r"`([^`]+)`", cells[0])})
+            names = re.findall(r"`([^`]+)`", cells[0])
+            defaults = dict(zip(columns, cells)).get("Default", "").replace("`", "").split(", ")  # one for all, or one for each
+            keys.update({key: (section, reloads, defaults[i % len(defaults)]) for i, key in enumerate(names)})
     return keys
 
 
 def wrong_keys():
-    entries = table("server/config/known_keys.cpp", "kKeys")
-    known = names_in(entries)
-    idle = set(re.findall(r'\{\s*"([^"]+)"[^{}]*Effect::(?:none|missing)', entries))
-    adjustable = names_in(table("server/config/settings/setting_changes.cpp", "kAdjustable"))
-    assert len(known) > 200 and idle and adjustable < known, "server/config does not look as this test expects"
+    declared = known_keys(sys.argv[1])
+    known = declared.keys()
+    idle = {key for key in known if not declared[key].has_effect}
+    adjustable = {key for key in known if declared[key].effect == "at_reload"}
     told = documented_keys((TOP / KEYS).read_text())
     for key in sorted(known - told.keys()):
         yield f"{KEYS}: `{key}` is missing: add a row with its default and meaning to the table of its subject"
     for key in sorted(told.keys() - known - FREE):
         yield f"{KEYS}: `{key}` is no key that the server knows: remove its row"
     for key in sorted(known & told.keys()):
-        section, reloads = told[key]
+        section, reloads, default = told[key]
+        if declared[key].default not in ("", default) and not default.startswith("*"):
+            yield f"{KEYS}: `{key}`: the default is {declared[key].default}, not {default}"
         if reloads != (key in adjustable):
             yield f"{KEYS}: `{key}`: the column SIGHUP must {'say yes' if key in adjustable else 'be empty'}"
         if (section == "Accepted, without effect") != (key in idle):

@@ -29,6 +29,7 @@ from harness.ensemble import Ensemble
 from harness.http import ask
 from harness.java import SHORT_RUN, jdk_tool
 from harness.jute import Writer
+from harness.known_keys import known_keys
 from harness.proxy import Proxy
 from harness.servers import Server, apache_classpath, free_port
 from harness.wire import Closed, Session, create_body, path_body
@@ -195,8 +196,8 @@ class Refusals(cases.ServerCase):
         self.start("", {}, "raw")
         listed = set(self.counts())
         self.assertEqual(listed, ROWS | IN_UNIT_TESTS)
-        known = (HERE.parents[1] / "server/config/known_keys.cpp").read_text()
-        self.assertEqual(set(re.findall(r'"(paddock\.max\w+)"', known)) - listed, ONLY_DELAY, "add it to znode/own_limits.h")
+        known = {key for key in known_keys(cases.options.server) if key.startswith("paddock.max")}
+        self.assertEqual(known - listed, ONLY_DELAY, "add it to znode/own_limits.h")
 
     def check_shortage(self, client, metric, ample):
         def wait_for_metric(value):

@@ -13,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   for (const auto& [name, property] : parsed->properties) {
     PADDOCK_CHECK(parsed->property(name) == property.value, "{} is not what was set", name);
-    const auto number = parsed->number(name, 0);
+    const auto number = parsed->number(name);
     PADDOCK_CHECK(number.ok() || number.fault().message.find(name) != std::string::npos,
                   "a fault does not name {}", name);
   }

@@ -27,7 +27,7 @@ size_t bytes_of(const AuditRecord& record) {
 }
 
 std::string default_file(const config::Config& config) {
-  const std::filesystem::path log = config.property("paddock.log.file").value_or("");
+  const std::filesystem::path log = config.text("paddock.log.file");
   return ((log.empty() ? std::filesystem::path(config.data_log_dir) : log.parent_path()) / kDefaultName)
       .string();
 }
@@ -35,7 +35,7 @@ std::string default_file(const config::Config& config) {
 }  // namespace
 
 Result<std::optional<AuditOptions>> audit_options(const config::Config& config) {
-  if (!config.flag("audit.enable", false)) return std::optional<AuditOptions>();
+  if (!config.flag("audit.enable")) return std::optional<AuditOptions>();
   const std::string writer =
       config.property("audit.impl.class").value_or("org.apache.zookeeper.audit.Slf4jAuditLogger");
   if (!writer.starts_with("org.apache.zookeeper.audit.")) {

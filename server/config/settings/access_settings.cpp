@@ -33,18 +33,18 @@ Status set_up_gssapi(const Login& login, zookeeper::SaslOptions& options) {
 
 Result<sasl::LocalNames> local_names(const config::Config& config) {
   sasl::LocalNames names;
-  auto rules = sasl::LocalNameRules::parse(config.property("security.auth_to_local").value_or("DEFAULT"));
+  auto rules = sasl::LocalNameRules::parse(config.text("security.auth_to_local"));
   if (!rules) return make_fault("security.auth_to_local: {}", rules.fault().message);
   names.rules = std::move(*rules);
-  names.remove_host = config.flag("kerberos.removeHostFromPrincipal", false);
-  names.remove_realm = config.flag("kerberos.removeRealmFromPrincipal", false);
+  names.remove_host = config.flag("kerberos.removeHostFromPrincipal");
+  names.remove_realm = config.flag("kerberos.removeRealmFromPrincipal");
   return names;
 }
 
 Result<std::optional<zookeeper::SaslOptions>> sasl_options(const config::Config& config,
                                                            std::vector<std::string>& ignored) {
   using Found = std::optional<zookeeper::SaslOptions>;
-  const std::string section = config.property("sasl.serverconfig").value_or("Server");
+  const std::string section = config.text("sasl.serverconfig");
   const auto login = login_of(config, section);
   if (!login) return login.fault();
   if (!*login) {
@@ -65,7 +65,7 @@ Result<std::optional<zookeeper::SaslOptions>> sasl_options(const config::Config&
   if (!options.gssapi && !sasl::has_md5())
     ignored.push_back(fmt::format("{}: {}", (*login)->place, sasl::kNoMd5));
   options.passwords = client_passwords(**login, config);
-  options.keep_failed = config.flag("allowSaslFailedClients", false);
+  options.keep_failed = config.flag("allowSaslFailedClients");
   options.nonce_secret = make_secret();
   for (const auto& [key, property] : config.properties) {
     if (key == "superUser" || key.starts_with("superUser.")) options.super_users.insert(property.value);
@@ -86,9 +86,9 @@ std::optional<zookeeper::EnsembleOptions> ensemble_options(const config::Config&
 
 std::vector<std::string> required_schemes(const config::Config& config) {
   std::vector<std::string> schemes;
-  if (config.flag("sessionRequireClientSASLAuth", false)) schemes.emplace_back("sasl");
-  if (!config.flag("enforce.auth.enabled", false)) return schemes;
-  const std::string listed = config.property("enforce.auth.schemes").value_or("");
+  if (config.flag("sessionRequireClientSASLAuth")) schemes.emplace_back("sasl");
+  if (!config.flag("enforce.auth.enabled")) return schemes;
+  const std::string listed = config.text("enforce.auth.schemes");
   for (const auto scheme : parts_of(listed, ',')) schemes.emplace_back(scheme);
   return schemes;
 }
@@ -112,10 +112,10 @@ Result<zookeeper::AccessOptions> access_options(const config::Config& config, bo
     if (key.starts_with("paddock.reader.") && !property.value.empty())
       options.reader_subjects.insert(property.value);
   }
-  options.trusts_root_acl = config.flag("paddock.admin.trustRootAcl", false);
-  options.eager_acl_check = config.flag("enableEagerACLCheck", false) && !config.is_standalone();
+  options.trusts_root_acl = config.flag("paddock.admin.trustRootAcl");
+  options.eager_acl_check = config.flag("enableEagerACLCheck") && !config.is_standalone();
   options.required_schemes = required_schemes(config);
-  if (config.flag("enforce.auth.enabled", false) && options.required_schemes.empty()) {
+  if (config.flag("enforce.auth.enabled") && options.required_schemes.empty()) {
     return make_fault("enforce.auth.enabled is true, but enforce.auth.schemes names no scheme");
   }
   for (const std::string& scheme : options.required_schemes) {

@@ -14,7 +14,6 @@
 namespace paddock {
 namespace {
 
-constexpr int64_t kMostPorts = 65535;
 // ZooKeeper listens on all addresses, and asks for no password.
 constexpr const char* kOwnMachine = "127.0.0.1";
 
@@ -42,7 +41,7 @@ http::HttpPort port_of(const config::Config& config, const std::string& address,
   for (const auto& entry : config.membership.members) {
     for (const zab::Address& peer : entry.second.quorum) settings.proxy_names.push_back(peer.host);
   }
-  const std::string more = config.property("paddock.admin.hostNames").value_or("");
+  const std::string more = config.text("paddock.admin.hostNames");
   for (const std::string_view name : parts_of(more, ','))
     settings.proxy_names.emplace_back(split_host_port(trim(name)).value_or(HostPortText{}).host);
   // A port that is open to the network gains nothing from the check, which would only break sidecar proxies.
@@ -53,8 +52,8 @@ http::HttpPort port_of(const config::Config& config, const std::string& address,
 // As in ZooKeeper, the stores are ssl.quorum.keyStore and ssl.quorum.trustStore. Without the latter,
 // ssl.quorum.server.trustStore takes its place.
 Status set_tls(const config::Config& config, http::HttpPort& port) {
-  const bool is_forced = config.flag("admin.forceHttps", false);
-  if (!is_forced && !config.flag("admin.portUnification", false)) return ok_status();
+  const bool is_forced = config.flag("admin.forceHttps");
+  if (!is_forced && !config.flag("admin.portUnification")) return ok_status();
   auto tls = tls_options(config, kQuorumTls);
   if (!tls) return tls.fault();
   if (tls->outgoing && !tls->outgoing->trusted.location.empty()) {
@@ -65,7 +64,7 @@ Status set_tls(const config::Config& config, http::HttpPort& port) {
   tls->trusts_key_entries = true;
   tls->outgoing.reset();
   using PeerCertificate = net::TlsOptions::PeerCertificate;
-  const bool asks_back = config.flag("admin.needClientAuth", false);
+  const bool asks_back = config.flag("admin.needClientAuth");
   tls->peer_certificate = asks_back ? PeerCertificate::demanded : PeerCertificate::ignored;
   port.tls = std::move(*tls);
   port.plain = !is_forced;
@@ -74,21 +73,21 @@ Status set_tls(const config::Config& config, http::HttpPort& port) {
 
 // The others leave metrics to mntr and `monitor`.
 bool has_prometheus(const config::Config& config) {
-  return config.property("metricsProvider.className").value_or("").ends_with(".PrometheusMetricsProvider");
+  return config.text("metricsProvider.className").ends_with(".PrometheusMetricsProvider");
 }
 
 // A release without httpsPort listens on 7000 unless told otherwise, one with it where it is told to.
 Status set_metrics(const config::Config& config, Numbers& numbers, AdminSettings& settings) {
-  const std::string address = config.property("metricsProvider.httpHost").value_or("0.0.0.0");
-  const int64_t port = numbers.get("metricsProvider.httpPort", 7000, 0, kMostPorts);
-  settings.tells_process = config.flag("metricsProvider.exportJvmInfo", true);
+  const std::string address = config.text("metricsProvider.httpHost");
+  const int64_t port = numbers.get("metricsProvider.httpPort");
+  settings.tells_process = config.flag("metricsProvider.exportJvmInfo");
   const bool is_secured = config.property("metricsProvider.httpsPort").has_value();
   if (!is_secured || config.property("metricsProvider.httpPort"))
     settings.metrics = port_of(config, address, port);
   if (!is_secured) return ok_status();
   auto tls = tls_options(config, kMetricsTls);
   if (!tls) return tls.fault();
-  const int64_t secure_port = numbers.get("metricsProvider.httpsPort", 0, 0, kMostPorts);
+  const int64_t secure_port = numbers.get("metricsProvider.httpsPort", 0);
   if (settings.metrics && port == secure_port && port != 0) {
     settings.metrics->tls = std::move(*tls);
     return ok_status();
@@ -105,21 +104,21 @@ Result<AdminSettings> admin_settings(const config::Config& config) {
   Numbers numbers(config);
   AdminSettings settings;
   settings.host_name = own_host_name();
-  if (config.flag("admin.enableServer", true)) {
+  if (config.flag("admin.enableServer")) {
     // An empty one is this machine's to Java, too.
-    const std::string address = config.property("admin.serverAddress").value_or("");
+    const std::string address = config.text("admin.serverAddress");
     settings.is_address_given = !address.empty();
-    settings.commands = port_of(config, address, numbers.get("admin.serverPort", 8080, 0, kMostPorts));
-    settings.commands->is_behind_proxy = config.flag("IPAuthenticationProvider.usexforwardedfor", false);
-    settings.commands->idle_ms = numbers.get("admin.idleTimeout", 30000, 1, Numbers::kIntMax);
-    settings.snapshots = config.flag("admin.snapshot.enabled", true);
+    settings.commands = port_of(config, address, numbers.get("admin.serverPort"));
+    settings.commands->is_behind_proxy = config.flag("IPAuthenticationProvider.usexforwardedfor");
+    settings.commands->idle_ms = numbers.get("admin.idleTimeout");
+    settings.snapshots = config.flag("admin.snapshot.enabled");
     // Between snapshots ZooKeeper takes its milliseconds for microseconds. Who makes a backup each minute
     // relies on that.
-    settings.restore_pause_ms = numbers.get("admin.rateLimiterIntervalInMS", 300000, 0, Numbers::kIntMax);
+    settings.restore_pause_ms = numbers.get("admin.rateLimiterIntervalInMS");
     settings.snapshot_pause_ms = settings.restore_pause_ms / 1000;
-    settings.restores = config.flag("admin.restore.enabled", true);
-    settings.url = config.property("admin.commandURL").value_or(settings.url);
-    settings.console = config.flag("paddock.console", true);
+    settings.restores = config.flag("admin.restore.enabled");
+    settings.url = config.text("admin.commandURL");
+    settings.console = config.flag("paddock.console");
     // The page is no way around a wall between this port's network and the clients', nor around their TLS.
     settings.console_tree =
         config.flag("paddock.console.tree", config.client_port >= 0 && is_own_machine(address));

@@ -24,9 +24,9 @@ bool is_dns_label(std::string_view label) {
 }
 
 // A key without a value has its default.
-std::string discovery_text(const config::Config& config, const char* key, const std::string& otherwise) {
-  const std::string value(trim(config.property(key).value_or("")));
-  return value.empty() ? otherwise : value;
+std::string discovery_text(const config::Config& config, config::KeyName key) {
+  const std::string value(trim(config.text(key)));
+  return value.empty() ? config.default_of(key) : value;
 }
 
 Status check_discovery_names(const discovery::DiscoveryOptions& options) {
@@ -69,15 +69,13 @@ Status check_discovery_ports(const config::Config& config, const discovery::Disc
 Result<discovery::DiscoveryOptions> discovery_settings(const config::Config& config) {
   Numbers numbers(config);
   discovery::DiscoveryOptions options;
-  const auto port = [&](const char* key) {
-    return static_cast<uint16_t>(std::max<int64_t>(numbers.get(key, 0, -1, UINT16_MAX), 0));
+  const auto port = [&](config::NumberKey key) {
+    return static_cast<uint16_t>(std::max<int64_t>(numbers.get(key), 0));
   };
   options.http_port = port("paddock.discovery.httpPort");
   options.dns_port = port("paddock.discovery.dnsPort");
-  options.max_waiting_queries =
-      static_cast<size_t>(numbers.get("paddock.discovery.maxWaitingQueries",
-                                      static_cast<int64_t>(options.max_waiting_queries), 1, 1'000'000));
-  options.max_stale_ms = numbers.get("paddock.discovery.maxStaleMs", 0, 0, Numbers::kIntMax);
+  options.max_waiting_queries = numbers.get_size("paddock.discovery.maxWaitingQueries");
+  options.max_stale_ms = numbers.get("paddock.discovery.maxStaleMs");
   if (!numbers.status()) return numbers.status().fault();
   if (options.max_stale_ms != 0 && options.max_stale_ms < kLeastMaxStaleMs) {
     return make_fault("paddock.discovery.maxStaleMs: {} must be at least {} milliseconds, or 0 for no limit",
@@ -85,9 +83,10 @@ Result<discovery::DiscoveryOptions> discovery_settings(const config::Config& con
   }
 
   // By default, the ports are not reachable from a network that the client port is closed to.
-  options.address = discovery_text(
-      config, "paddock.discovery.address",
-      config.client_port >= 0 ? config.client_port_address : config.secure_client_port_address);
+  options.address = discovery_text(config, "paddock.discovery.address");
+  if (options.address.empty())
+    options.address =
+        config.client_port >= 0 ? config.client_port_address : config.secure_client_port_address;
   if (options.address.starts_with('[') && options.address.ends_with(']'))
     options.address = options.address.substr(1, options.address.size() - 2);
   if (is_wildcard_host(options.address)) options.address.clear();
@@ -95,10 +94,10 @@ Result<discovery::DiscoveryOptions> discovery_settings(const config::Config& con
     return make_fault("paddock.discovery.address: '{}' is not one host name or IP address without a port",
                       options.address);
   }
-  options.base_path = discovery_text(config, "paddock.discovery.basePath", options.base_path);
+  options.base_path = discovery_text(config, "paddock.discovery.basePath");
   if (options.base_path.size() > 1 && options.base_path.ends_with('/')) options.base_path.pop_back();
-  options.datacenter = to_lower(discovery_text(config, "paddock.discovery.datacenter", options.datacenter));
-  options.domain = to_lower(discovery_text(config, "paddock.discovery.domain", options.domain));
+  options.datacenter = to_lower(discovery_text(config, "paddock.discovery.datacenter"));
+  options.domain = to_lower(discovery_text(config, "paddock.discovery.domain"));
   if (options.domain.ends_with('.')) options.domain.pop_back();
   for (const Status& status : {check_discovery_names(options), check_discovery_ports(config, options)}) {
     if (!status) return status.fault();

@@ -24,34 +24,22 @@ constexpr size_t kMaxAnnouncedBytes = 960;
 
 using Transport = etcd::port::ListenerOptions::Transport;
 
-std::string etcd_text(const config::Config& config, const std::string& key) {
+std::string etcd_text(const config::Config& config, config::KeyName key) {
   return std::string(trim(config.property(key).value_or("")));
 }
 
-Fault etcd_fault(const config::Config& config, const std::string& key, const std::string& why) {
-  const auto set = config.properties.find(key);
-  return make_fault("{}{}: {}", set == config.properties.end() ? "" : set->second.source + ": ", key, why);
-}
-
 etcd::ServiceOptions etcd_service_options(Numbers& numbers) {
-  constexpr int64_t kHuge = int64_t{1} << 50;
   etcd::ServiceOptions options;
-  options.quota_bytes = numbers.get("paddock.etcd.quotaBytes", options.quota_bytes, 0, kHuge);
-  options.max_request_bytes = static_cast<size_t>(numbers.get(
-      "paddock.etcd.maxRequestBytes", static_cast<int64_t>(options.max_request_bytes), 1024, 16 << 20));
-  options.max_txn_ops = static_cast<size_t>(
-      numbers.get("paddock.etcd.maxTxnOps", static_cast<int64_t>(options.max_txn_ops), 1, 16'384));
-  options.auto_compaction_ms =
-      numbers.get("paddock.etcd.autoCompactionSeconds", 0, 0, Numbers::kIntMax) * 1000;
-  options.auto_compaction_revisions = numbers.get("paddock.etcd.autoCompactionRevisions", 0, 0, kHuge);
-  options.progress_interval_ms =
-      numbers.get("paddock.etcd.progressIntervalMs", options.progress_interval_ms, 100, Numbers::kIntMax);
-  options.request_timeout_ms =
-      numbers.get("paddock.etcd.requestTimeoutMs", options.request_timeout_ms, 100, Numbers::kIntMax);
-  options.token_ttl_ms =
-      numbers.get("paddock.etcd.tokenTtlSeconds", options.token_ttl_ms / 1000, 1, 31'536'000) * 1000;
-  options.max_learners = static_cast<size_t>(numbers.get("paddock.etcd.maxLearners", 1, 0, 32));
-  options.bcrypt_cost = static_cast<int>(numbers.get("paddock.etcd.bcryptCost", options.bcrypt_cost, 4, 31));
+  options.quota_bytes = numbers.get("paddock.etcd.quotaBytes");
+  options.max_request_bytes = numbers.get_size("paddock.etcd.maxRequestBytes");
+  options.max_txn_ops = numbers.get_size("paddock.etcd.maxTxnOps");
+  options.auto_compaction_ms = numbers.get("paddock.etcd.autoCompactionSeconds") * 1000;
+  options.auto_compaction_revisions = numbers.get("paddock.etcd.autoCompactionRevisions");
+  options.progress_interval_ms = numbers.get("paddock.etcd.progressIntervalMs");
+  options.request_timeout_ms = numbers.get("paddock.etcd.requestTimeoutMs");
+  options.token_ttl_ms = numbers.get("paddock.etcd.tokenTtlSeconds") * 1000;
+  options.max_learners = numbers.get_size("paddock.etcd.maxLearners");
+  options.bcrypt_cost = numbers.get_int("paddock.etcd.bcryptCost");
   return options;
 }
 
@@ -67,7 +55,7 @@ Result<net::TlsOptions> etcd_tls_options(const config::Config& config) {
   if (!tls) return tls;
   auto own = tls_options(config, kEtcdStores);
   if (!own) return own;
-  tls->ignores_key_usage = config.flag("paddock.etcd.ignoreKeyUsage", false);
+  tls->ignores_key_usage = config.flag("paddock.etcd.ignoreKeyUsage");
   if (!own->keys.location.empty()) tls->keys = own->keys;
   if (!own->trusted.location.empty()) tls->trusted = own->trusted;
   // The messages of this port may name the key of either group.
@@ -79,15 +67,15 @@ Result<net::TlsOptions> etcd_tls_options(const config::Config& config) {
   tls->outgoing.reset();
   if (config.property(kEtcdClientAuth)) tls->peer_certificate = own->peer_certificate;
   if (tls->keys.location.empty()) {
-    return etcd_fault(
-        config, kEtcdTls,
+    return config.fault(
+        kEtcdTls,
         "TLS needs a key and a certificate; set paddock.etcd.ssl.keyStore.location or ssl.keyStore.location");
   }
   // The common name of a certificate is an etcd user, so the system's CAs must not be able to issue one.
   if (tls->trusted.location.empty() && tls->peer_certificate != net::TlsOptions::PeerCertificate::ignored) {
-    return etcd_fault(config, kEtcdTls,
-                      "client certificates need a CA; set paddock.etcd.ssl.trustStore.location or "
-                      "ssl.trustStore.location, or set paddock.etcd.ssl.clientAuth=none");
+    return config.fault(kEtcdTls,
+                        "client certificates need a CA; set paddock.etcd.ssl.trustStore.location or "
+                        "ssl.trustStore.location, or set paddock.etcd.ssl.clientAuth=none");
   }
   return tls;
 }
@@ -96,9 +84,10 @@ Result<net::TlsOptions> etcd_tls_options(const config::Config& config) {
 std::string etcd_key_needing_tls(const config::Config& config) {
   const std::string client_auth = to_lower(etcd_text(config, kEtcdClientAuth));
   if (!client_auth.empty() && client_auth != "none") return kEtcdClientAuth;
-  for (const char* key : {"paddock.etcd.ssl.keyStore.location", "paddock.etcd.ssl.keyStore.keyLocation",
-                          "paddock.etcd.ssl.trustStore.location"}) {
-    if (config.property(key)) return key;
+  for (const config::KeyName key :
+       config::KeyNames{"paddock.etcd.ssl.keyStore.location", "paddock.etcd.ssl.keyStore.keyLocation",
+                        "paddock.etcd.ssl.trustStore.location"}) {
+    if (config.property(key)) return std::string(key.name);
   }
   return "";
 }
@@ -112,7 +101,7 @@ Result<Transport> etcd_transport(const config::Config& config) {
   if (mode == "true") return Transport::tls;
   if (mode == "false") return Transport::plain;
   if (mode == "optional") return Transport::either;
-  return etcd_fault(config, kEtcdTls, fmt::format("'{}' is not true, false or optional", mode));
+  return config.fault(kEtcdTls, fmt::format("'{}' is not true, false or optional", mode));
 }
 
 Status add_etcd_port(const config::Config& config, int32_t number, etcd::port::ServerOptions& port) {
@@ -123,10 +112,10 @@ Status add_etcd_port(const config::Config& config, int32_t number, etcd::port::S
     const bool has_brackets = address.starts_with('[') && address.ends_with(']');
     host = has_brackets ? address.substr(1, address.size() - 2) : address;
     if (!config::is_host(host)) {
-      return etcd_fault(config, kEtcdAddress,
-                        fmt::format("'{}' is not one host name or IP address without a scheme and a port; "
-                                    "for several addresses, set {}",
-                                    address, kEtcdListenUrls));
+      return config.fault(kEtcdAddress,
+                          fmt::format("'{}' is not one host name or IP address without a scheme and a port; "
+                                      "for several addresses, set {}",
+                                      address, kEtcdListenUrls));
     }
   }
   port.listeners.push_back({kEtcdPort, host, number, *transport});
@@ -134,18 +123,18 @@ Status add_etcd_port(const config::Config& config, int32_t number, etcd::port::S
 }
 
 // As in etcd, an address that is listed with both schemes accepts both.
-Status add_etcd_listeners(const config::Config& config, const char* key, bool is_status_only,
+Status add_etcd_listeners(const config::Config& config, config::KeyName key, bool is_status_only,
                           etcd::port::ServerOptions& port) {
   const auto urls = config::parse_urls(etcd_text(config, key));
-  if (!urls) return etcd_fault(config, key, urls.fault().message);
+  if (!urls) return config.fault(key, urls.fault().message);
   for (const config::Url& url : *urls) {
     const std::string address = is_wildcard_host(url.host) ? "" : url.host;
     const Transport transport = url.has_tls ? Transport::tls : Transport::plain;
     const auto same = std::ranges::find_if(port.listeners, [&](const etcd::port::ListenerOptions& other) {
-      return other.setting == key && other.address == address && other.port == url.port;
+      return other.setting == key.name && other.address == address && other.port == url.port;
     });
     if (same == port.listeners.end()) {
-      port.listeners.push_back({key, address, url.port, transport, is_status_only});
+      port.listeners.push_back({std::string(key.name), address, url.port, transport, is_status_only});
     } else if (same->transport != transport) {
       same->transport = Transport::either;
     }
@@ -155,10 +144,9 @@ Status add_etcd_listeners(const config::Config& config, const char* key, bool is
 
 Status set_etcd_listeners(const config::Config& config, int32_t number, etcd::port::ServerOptions& port) {
   const bool has_urls = !parts_of(etcd_text(config, kEtcdListenUrls), ',').empty();
-  for (const char* key : {kEtcdPort, kEtcdAddress, kEtcdTls}) {
+  for (const config::KeyName key : config::KeyNames{kEtcdPort, kEtcdAddress, kEtcdTls}) {
     if (has_urls && !etcd_text(config, key).empty())
-      return etcd_fault(config, key,
-                        fmt::format("{} replaces this key; remove one of them", kEtcdListenUrls));
+      return config.fault(key, fmt::format("{} replaces this key; remove one of them", kEtcdListenUrls));
   }
   Status added = has_urls ? add_etcd_listeners(config, kEtcdListenUrls, false, port)
                           : add_etcd_port(config, number, port);
@@ -181,8 +169,8 @@ Status set_etcd_tls(const config::Config& config, etcd::port::ServerOptions& por
     }
   }
   if (needs_certificate && !has_tls) {
-    return etcd_fault(
-        config, kEtcdClientAuth,
+    return config.fault(
+        kEtcdClientAuth,
         "client certificates need TLS, but the etcd port accepts only plaintext; enable TLS, or "
         "remove this key");
   }
@@ -207,12 +195,12 @@ bool requires_etcd_certificates(const etcd::port::ServerOptions& port) {
 Result<std::vector<config::Url>> etcd_client_urls(const config::Config& config, const AdminSettings& admin,
                                                   const etcd::port::ListenerOptions& listener) {
   auto urls = config::parse_urls(etcd_text(config, kEtcdUrl));
-  if (!urls) return etcd_fault(config, kEtcdUrl, urls.fault().message);
+  if (!urls) return config.fault(kEtcdUrl, urls.fault().message);
   for (const config::Url& url : *urls) {
     // Many configurations of etcd advertise their listen URLs, and etcd accepts that.
     if (listener.setting == kEtcdListenUrls || (url.port != 0 && !is_wildcard_host(url.host))) continue;
-    return etcd_fault(
-        config, kEtcdUrl,
+    return config.fault(
+        kEtcdUrl,
         fmt::format("'{}' is not a URL that clients can reach, such as http://host:2379", url.text()));
   }
   if (!urls->empty()) return urls;
@@ -232,8 +220,7 @@ Status set_etcd_names(const config::Config& config, etcd::ServiceOptions& option
     const size_t equals = entry.find('=');
     const auto id = parse_number(trim(entry.substr(0, equals)));
     if (!id || equals == std::string_view::npos || equals + 1 == entry.size())
-      return etcd_fault(config, kNames,
-                        fmt::format("'{}' is not a server id and a name, such as 1=a", entry));
+      return config.fault(kNames, fmt::format("'{}' is not a server id and a name, such as 1=a", entry));
     options.member_names[*id] = trim(entry.substr(equals + 1));
   }
   return ok_status();
@@ -243,8 +230,8 @@ Status set_etcd_peer_urls(const config::Config& config, etcd::ServiceOptions& op
                           std::vector<std::string>& ignored) {
   constexpr const char* kPeerUrl = "paddock.etcd.advertisePeerUrl";
   const auto urls = config::parse_urls(etcd_text(config, kPeerUrl));
-  if (!urls) return etcd_fault(config, kPeerUrl, urls.fault().message);
-  if (urls->size() > 1) return etcd_fault(config, kPeerUrl, "it takes one URL");
+  if (!urls) return config.fault(kPeerUrl, urls.fault().message);
+  if (urls->size() > 1) return config.fault(kPeerUrl, "it takes one URL");
   const bool is_lone =
       config.has_member_changes() && config.membership.members.size() == 1 && !config.unlisted_self;
   if (!config.is_standalone() && (!is_lone || urls->empty())) {
@@ -272,8 +259,8 @@ Status set_etcd_client_urls(const config::Config& config, const std::vector<conf
     bytes += url.text().size() + kFieldBytes;
   }
   if (bytes <= kMaxAnnouncedBytes) return ok_status();
-  return etcd_fault(config, kEtcdUrl,
-                    fmt::format("the URLs and the server's name exceed {} bytes", kMaxAnnouncedBytes));
+  return config.fault(kEtcdUrl,
+                      fmt::format("the URLs and the server's name exceed {} bytes", kMaxAnnouncedBytes));
 }
 
 }  // namespace
@@ -282,12 +269,12 @@ int64_t default_extra_packet_bytes(const config::Config& config, int64_t max_buf
   constexpr int64_t kBytesBeyondRequest = 64 << 10;  // the user's name, the path and the headers
   if (!config.property("paddock.etcd.maxRequestBytes")) return max_buffer;
   Numbers numbers(config);  // etcd_settings() reports a fault
-  const auto request_bytes = static_cast<int64_t>(etcd_service_options(numbers).max_request_bytes);
+  const int64_t request_bytes = numbers.get("paddock.etcd.maxRequestBytes");
   return std::max(max_buffer, request_bytes + kBytesBeyondRequest - max_buffer);
 }
 
 bool has_etcd_port(const config::Config& config) {
-  const auto port = config.number(kEtcdPort, 0);
+  const auto port = config.number(kEtcdPort);
   return !port || *port != 0 || !parts_of(etcd_text(config, kEtcdListenUrls), ',').empty();
 }
 
@@ -296,17 +283,14 @@ Result<EtcdSettings> etcd_settings(const config::Config& config, const AdminSett
   Numbers numbers(config);
   EtcdSettings settings{etcd_service_options(numbers), std::nullopt};
   settings.service.member_changes = config.has_member_changes();
-  settings.service.strict_reconfig_check = config.flag("paddock.etcd.strictReconfigCheck", true);
-  settings.service.has_peer_tls = config.flag("sslQuorum", false);
-  settings.allows_local_backups = config.flag("paddock.etcd.localBackups", true);
+  settings.service.strict_reconfig_check = config.flag("paddock.etcd.strictReconfigCheck");
+  settings.service.has_peer_tls = config.flag("sslQuorum");
+  settings.allows_local_backups = config.flag("paddock.etcd.localBackups");
   etcd::port::ServerOptions port;
-  const auto number = static_cast<int32_t>(numbers.get(kEtcdPort, 0, 0, 65'535));
-  port.max_connections = static_cast<size_t>(numbers.get(
-      "paddock.etcd.maxConnections", static_cast<int64_t>(port.max_connections), 0, Numbers::kIntMax));
-  port.limits.max_streams =
-      static_cast<uint32_t>(numbers.get("paddock.etcd.maxStreams", port.limits.max_streams, 1, 1'000'000));
-  port.handshake_timeout_ms =
-      numbers.get("ssl.handshakeDetectionTimeoutMillis", port.handshake_timeout_ms, 1, Numbers::kIntMax);
+  const int32_t number = numbers.get_int(kEtcdPort);
+  port.max_connections = numbers.get_size("paddock.etcd.maxConnections");
+  port.limits.max_streams = static_cast<uint32_t>(numbers.get("paddock.etcd.maxStreams"));
+  port.handshake_timeout_ms = numbers.get("ssl.handshakeDetectionTimeoutMillis");
   if (!numbers.status()) return numbers.status().fault();
   if (!has_etcd_port(config)) {
     if (config.property(kEtcdMetricsUrls))
@@ -316,8 +300,8 @@ Result<EtcdSettings> etcd_settings(const config::Config& config, const AdminSett
 
   // As in etcd, a request that is a little too large reaches the service and gets its clearer error.
   port.limits.max_message_bytes = settings.service.max_request_bytes + (512 << 10);
-  port.has_gateway = config.flag("paddock.etcd.gateway", true);
-  port.has_certificate_users = config.flag("paddock.etcd.certificateUsers", true);
+  port.has_gateway = config.flag("paddock.etcd.gateway");
+  port.has_certificate_users = config.flag("paddock.etcd.certificateUsers");
   Status done = set_etcd_listeners(config, number, port);
   if (done) done = set_etcd_tls(config, port, ignored);
   if (done) done = set_etcd_names(config, settings.service);

@@ -6,92 +6,59 @@
 namespace paddock {
 namespace {
 
-// What paddock.hardening says: whether the limits that ZooKeeper does not have are on.
-Result<bool> is_strict(const config::Config& config) {
-  const auto found = config.properties.find("paddock.hardening");
-  if (found == config.properties.end() || found->second.value == "none") return false;
-  const auto& [value, source] = found->second;
-  if (value != "strict")
-    return make_fault("{}: paddock.hardening: '{}' is neither strict nor none", source, value);
-  if (config.property("skipACL") == "yes") {
+Status check_hardening(const config::Config& config) {
+  const std::string hardening = config.text("paddock.hardening");
+  if (hardening == "none") return ok_status();
+  if (hardening != "strict")
+    return config.fault("paddock.hardening", fmt::format("'{}' is neither strict nor none", hardening));
+  if (config.text("skipACL") == "yes") {
     return make_fault(
         "{}: skipACL=yes disables access control, which paddock.hardening=strict does not allow",
         config.properties.at("skipACL").source);
   }
-  return true;
+  return ok_status();
 }
 
-// A limit that only a strict server has by itself; 0: none.
-class Limits {
- public:
-  Limits(Numbers& numbers, bool strict) : numbers_(numbers), strict_(strict) {}
-  int64_t get(const char* name, int64_t when_strict) const {
-    return numbers_.get(name, strict_ ? when_strict : 0, 0, Numbers::kIntMax);
-  }
-  // -1 and no value select the default.
-  std::optional<int64_t> get_optional(const char* name) const {
-    const int64_t value = numbers_.get(name, -1, -1, Numbers::kIntMax);
-    return value < 0 ? std::nullopt : std::optional(value);
-  }
-
- private:
-  Numbers& numbers_;
-  const bool strict_;
-};
-
-znode::NodeLimits node_limits(const Limits& limits) {
+znode::NodeLimits node_limits(Numbers& numbers) {
   znode::NodeLimits found;
-  found.path_bytes = limits.get("paddock.maxPathBytes", 64 << 10);
-  found.path_depth = limits.get("paddock.maxPathDepth", 1024);
-  found.acl_entries = limits.get("paddock.maxAclEntries", 64);
-  found.multi_operations = limits.get("paddock.maxMultiOperations", 10000);
-  found.ephemerals = limits.get("paddock.maxEphemeralsPerSession", 10000);
-  found.ephemeral_path_bytes = limits.get("paddock.maxEphemeralPathBytesPerSession", 512 << 10);
+  found.path_bytes = numbers.get("paddock.maxPathBytes");
+  found.path_depth = numbers.get("paddock.maxPathDepth");
+  found.acl_entries = numbers.get("paddock.maxAclEntries");
+  found.multi_operations = numbers.get("paddock.maxMultiOperations");
+  found.ephemerals = numbers.get("paddock.maxEphemeralsPerSession");
+  found.ephemeral_path_bytes = numbers.get("paddock.maxEphemeralPathBytesPerSession");
   return found;
 }
 
-zookeeper::ClientLimits client_limits(const Limits& limits) {
+zookeeper::ClientLimits client_limits(Numbers& numbers) {
   zookeeper::ClientLimits found;
-  found.requests = limits.get("paddock.maxRequestsPerConnection", 100);
-  found.request_bytes = limits.get("paddock.maxRequestBytesPerConnection", 4 << 20);
-  found.watches = limits.get("paddock.maxWatchesPerConnection", 100'000);
-  found.all_watches = limits.get("paddock.maxWatches", 2'000'000);
-  found.identities = limits.get("paddock.maxIdentitiesPerConnection", 16);
-  found.auth_failures = limits.get("paddock.maxAuthFailuresPerMinute", 5);
-  found.sessions = limits.get("paddock.maxSessions", 50'000);
-  if (const auto mib = limits.get_optional("paddock.diskReserveMiB")) found.disk_reserve_bytes = *mib << 20;
+  found.requests = numbers.get("paddock.maxRequestsPerConnection");
+  found.request_bytes = numbers.get("paddock.maxRequestBytesPerConnection");
+  found.watches = numbers.get("paddock.maxWatchesPerConnection");
+  found.all_watches = numbers.get("paddock.maxWatches");
+  found.identities = numbers.get("paddock.maxIdentitiesPerConnection");
+  found.auth_failures = numbers.get("paddock.maxAuthFailuresPerMinute");
+  found.sessions = numbers.get("paddock.maxSessions");
+  if (const int64_t mib = numbers.get("paddock.diskReserveMiB"); mib >= 0)
+    found.disk_reserve_bytes = mib << 20;
   return found;
-}
-
-// ZooKeeper's own limits: a strict server has others where the operator says nothing.
-void harden(const config::Config& config, Settings& settings) {
-  const auto is_open = [&](const char* key) { return !config.property(key); };
-  net::ClientServerOptions& clients = settings.clients;
-  if (is_open("maxCnxns")) clients.max_total = 10000;
-  if (is_open("nio.sessionlessCnxnTimeout")) clients.sessionless_timeout_ms = 5000;
-  if (is_open("netty.server.outstandingHandshake.limit")) clients.max_handshakes = 64;
-  if (is_open("leader.maxConcurrentSnapSyncs")) settings.replica.engine.snapshot_syncs = 2;
-  if (is_open("largeRequestThreshold")) settings.zookeeper.large_requests.threshold = 64 << 10;
-  if (is_open("multiRead.maxResponseBytes")) settings.zookeeper.answers.multi_read_bytes = 0;
 }
 
 }  // namespace
 
 Status set_limits(const config::Config& config, Numbers& numbers, Settings& settings) {
-  const auto strict = is_strict(config);
-  if (!strict) return strict.fault();
-  const Limits limits(numbers, *strict);
-  settings.znode.limits = node_limits(limits);
-  settings.zookeeper.limits = client_limits(limits);
-  if (const auto mib = limits.get_optional("paddock.maxMemoryMiB"))
-    settings.configured_memory_bytes = *mib << 20;
+  if (auto known = check_hardening(config); !known) return known;
+  settings.znode.limits = node_limits(numbers);
+  settings.zookeeper.limits = client_limits(numbers);
+  if (const int64_t mib = numbers.get("paddock.maxMemoryMiB"); mib >= 0)
+    settings.configured_memory_bytes = mib << 20;
   settings.zookeeper.limits.memory_bytes =
       enforced_memory_limit(settings.configured_memory_bytes, control_group_memory_limit());
-  settings.clients.max_connects_per_second =
-      static_cast<int32_t>(limits.get("paddock.maxConnectsPerSecond", 100));
-  settings.clients.max_event_bytes = static_cast<size_t>(limits.get("paddock.maxEventBytes", 8 << 20));
-  settings.confined = config.flag("paddock.seccomp", *strict);
-  if (*strict) harden(config, settings);
+  settings.clients.max_connects_per_second = numbers.get_int("paddock.maxConnectsPerSecond");
+  settings.clients.max_event_bytes = numbers.get_size("paddock.maxEventBytes");
+  settings.confined = config.flag("paddock.seccomp");
+  if (config.text("paddock.hardening") == "strict" && !config.property("multiRead.maxResponseBytes"))
+    settings.zookeeper.answers.multi_read_bytes = 0;
   return ok_status();
 }
 

@@ -4,18 +4,28 @@
 #include <string>
 #include <system_error>
 
+#include "protocol/base/text.h"
+
 namespace paddock {
 
-double Numbers::get_share(const char* name, double otherwise) {
-  const auto found = config_.properties.find(name);
-  if (found == config_.properties.end()) return otherwise;
-  const std::string& text = found->second.value;
+int64_t Numbers::get(config::NumberKey key) {
+  return get(std::string(key.name), parse_number(config_.default_of(key)).value_or(0));
+}
+
+int64_t Numbers::get(config::ComputedNumberKey key, int64_t otherwise) {
+  auto value = config_.number(key, otherwise);
+  if (value) return *value;
+  if (status_) status_ = value.fault();
+  return otherwise;
+}
+
+double Numbers::get_share(config::ShareKey key) {
+  const std::string text = config_.text(key);
   double share = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), share);
   if (error == std::errc() && end == text.data() + text.size() && share >= 0 && share <= 1) return share;
-  if (status_)
-    status_ = make_fault("{}: {}: '{}' is not a number from 0 to 1", found->second.source, name, text);
-  return otherwise;
+  if (status_) status_ = config_.fault(key, fmt::format("'{}' is not a number from 0 to 1", text));
+  return 0;
 }
 
 }  // namespace paddock

@@ -18,23 +18,24 @@ const sasl::DigestNames kDigestNames{"zookeeper-quorum", "zk-quorum-sasl-md5"};
 
 // As ZooKeeper does: who may not come without a login must log in itself, or it would be let in nowhere.
 Status check_flags(const config::Config& config) {
-  const bool enabled = config.flag(kEnabled, false);
-  for (const char* key : {kServerRequires, kLearnerRequires}) {
-    if (!enabled && config.flag(key, false)) return make_fault("{} is true, but {} is not", key, kEnabled);
+  const bool enabled = config.flag(kEnabled);
+  for (const config::FlagKey key :
+       std::initializer_list<config::FlagKey>{kServerRequires, kLearnerRequires}) {
+    if (!enabled && config.flag(key)) return make_fault("{} is true, but {} is not", key.name, kEnabled);
   }
-  if (config.flag(kServerRequires, false) && !config.flag(kLearnerRequires, false))
+  if (config.flag(kServerRequires) && !config.flag(kLearnerRequires))
     return make_fault("{} is true, but {} is not", kServerRequires, kLearnerRequires);
   return ok_status();
 }
 
 // The login that one half of the exchanges needs, which must be there.
-Result<Login> needed_login(const config::Config& config, const std::string& key, const std::string& otherwise,
+Result<Login> needed_login(const config::Config& config, config::KeyName key,
                            std::vector<std::string>& ignored) {
-  const std::string section = config.property(key).value_or(otherwise);
+  const std::string section = config.text(key);
   auto login = login_of(config, section);
   if (!login) return login.fault();
   if (!*login) {
-    return make_fault("{} is true, but {} ({})", kEnabled, other_sections(config, section), key);
+    return make_fault("{} is true, but {} ({})", kEnabled, other_sections(config, section), key.name);
   }
   ignored.insert(ignored.end(), (*login)->ignored.begin(), (*login)->ignored.end());
   return **login;
@@ -87,7 +88,7 @@ Status prove_password(const Login& login, const std::function<std::string()>& no
 
 // The realm is that of krb5.conf: libsasl2 names a service by its host.
 Status prove_ticket(const Login& login, const config::Config& config, net::PeerLogins& logins) {
-  const std::string principal = config.property(kServicePrincipal).value_or("zkquorum/localhost");
+  const std::string principal = config.text(kServicePrincipal);
   const size_t at = principal.find('@');
   const auto service = sasl::KerberosName::parse(principal + (at == std::string::npos ? "@" : ""));
   if (!service || !service->host)
@@ -108,16 +109,16 @@ Result<std::shared_ptr<const net::PeerLogins>> peer_logins_of(const config::Conf
                                                               std::vector<std::string>& ignored) {
   using Found = std::shared_ptr<const net::PeerLogins>;
   if (auto able = check_flags(config); !able) return able.fault();
-  if (!config.flag(kEnabled, false)) return Found();
-  const auto server = needed_login(config, "quorum.auth.server.saslLoginContext", "QuorumServer", ignored);
+  if (!config.flag(kEnabled)) return Found();
+  const auto server = needed_login(config, "quorum.auth.server.saslLoginContext", ignored);
   if (!server) return server.fault();
-  const auto learner = needed_login(config, "quorum.auth.learner.saslLoginContext", "QuorumLearner", ignored);
+  const auto learner = needed_login(config, "quorum.auth.learner.saslLoginContext", ignored);
   if (!learner) return learner.fault();
 
   const auto nonces = make_nonces();
   net::PeerLogins logins;
-  logins.logs_in = config.flag(kLearnerRequires, false);
-  logins.demands = config.flag(kServerRequires, false);
+  logins.logs_in = config.flag(kLearnerRequires);
+  logins.demands = config.flag(kServerRequires);
   logins.timeout_ms = int64_t{config.tick_ms} * config.sync_limit_ticks;
   const auto accepts =
       server->kerberos ? accept_tickets(*server, logins) : accept_passwords(*server, nonces, logins);

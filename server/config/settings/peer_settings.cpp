@@ -27,17 +27,16 @@ Status check_oracle(const config::Config& config) {
 Result<std::optional<net::PeerSecurityOptions>> security_of(const config::Config& config) {
   using Found = std::optional<net::PeerSecurityOptions>;
   net::PeerSecurityOptions options;
-  options.dials = config.flag("sslQuorum", false);
-  options.accepts_plain = config.flag("portUnification", false);
+  options.dials = config.flag("sslQuorum");
+  options.accepts_plain = config.flag("portUnification");
   if (!options.dials && !options.accepts_plain) return Found();
   auto tls = tls_options(config, kQuorumTls);
   if (!tls) return tls.fault();
-  const auto handshake_ms = config.number_in(std::string(kQuorumTls) + "handshakeDetectionTimeoutMillis",
-                                             options.handshake_timeout_ms, 1, Numbers::kIntMax);
+  const auto handshake_ms = config.number("ssl.quorum.handshakeDetectionTimeoutMillis");
   if (!handshake_ms) return handshake_ms.fault();
   options.tls = std::move(*tls);
   options.tls.is_for_peers = true;
-  const std::string rules = to_lower(config.property("paddock.peerCertificateRules").value_or("zookeeper"));
+  const std::string rules = to_lower(config.text("paddock.peerCertificateRules"));
   if (rules != "zookeeper" && rules != "etcd" && rules != "none")
     return make_fault("paddock.peerCertificateRules: '{}' is not zookeeper, etcd or none", rules);
   options.tls.ignores_key_usage = rules == "etcd";
@@ -49,18 +48,18 @@ Result<std::optional<net::PeerSecurityOptions>> security_of(const config::Config
         "paddock.peerCertificateRules=none authenticates nobody, so it needs ssl.quorum.clientAuth=none and "
         "cannot be combined with paddock.hardening=strict");
   }
-  options.checks_names = !options.tls.trusts_anyone && config.flag("ssl.quorum.hostnameVerification", true);
-  options.checks_callers = options.checks_names && config.flag("ssl.quorum.clientHostnameVerification", true);
+  options.checks_names = !options.tls.trusts_anyone && config.flag("ssl.quorum.hostnameVerification");
+  options.checks_callers = options.checks_names && config.flag("ssl.quorum.clientHostnameVerification");
   options.handshake_timeout_ms = *handshake_ms;
   return Found(std::move(options));
 }
 
 Result<std::string> peer_listen_host(const config::Config& config) {
-  const std::string host(trim(config.property("paddock.peerListenAddress").value_or("")));
+  const std::string host(trim(config.text("paddock.peerListenAddress")));
   if (host.empty()) return host;
   if (!config::is_host(host))
     return make_fault("paddock.peerListenAddress: '{}' is not one host name or IP address", host);
-  if (config.flag("quorumListenOnAllIPs", false))
+  if (config.flag("quorumListenOnAllIPs"))
     return make_fault("paddock.peerListenAddress cannot be combined with quorumListenOnAllIPs");
   return host;
 }
@@ -90,56 +89,52 @@ std::vector<net::PeerAddress> election_addresses(const zab::Member& member, bool
 Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<std::string>& ignored) {
   if (auto able = check_oracle(config); !able) return able.fault();
   const zab::Member& self = config.self();
-  const auto max_buffer = config.number_in("jute.maxbuffer", 0xfffff, 1, Numbers::kIntMax);
-  if (!max_buffer) return max_buffer.fault();
-  const int64_t usual_extra = default_extra_packet_bytes(config, *max_buffer);
-  const auto extra = config.number_in("jute.maxbuffer.extrasize", usual_extra, 0, Numbers::kIntMax);
-  if (!extra) return extra.fault();
-  const auto connect_ms = config.number_in("cnxTimeout", 5000, 1, Numbers::kIntMax);
-  if (!connect_ms) return connect_ms.fault();
-  const int64_t sync_ms = int64_t{config.tick_ms} * config.sync_limit_ticks;
-  const auto hello_ms = config.number_in("quorumCnxnTimeoutMs", sync_ms, -1, Numbers::kIntMax);
-  if (!hello_ms) return hello_ms.fault();
+  Numbers numbers(config);
+  const int64_t max_buffer = numbers.get("jute.maxbuffer");
+  const int64_t extra =
+      numbers.get("jute.maxbuffer.extrasize", default_extra_packet_bytes(config, max_buffer));
+  const int64_t connect_ms = numbers.get("cnxTimeout");
+  const int64_t hello_ms = numbers.get("quorumCnxnTimeoutMs");
+  if (!numbers.status()) return numbers.status().fault();
   auto security = security_of(config);
   if (!security) return security.fault();
   auto logins = peer_logins_of(config, ignored);
   if (!logins) return logins.fault();
   const auto listen_host = peer_listen_host(config);
   if (!listen_host) return listen_host.fault();
-  const auto listen_port = config.number_in("paddock.peerListenPort", 0, 0, 65535);
+  const auto listen_port = config.number("paddock.peerListenPort");
   if (!listen_port) return listen_port.fault();
-  if (*listen_port != 0 && !config.flag("paddock.sharedPeerPort", false))
+  if (*listen_port != 0 && !config.flag("paddock.sharedPeerPort"))
     return make_fault("paddock.peerListenPort needs paddock.sharedPeerPort=true");
 
   PeerSettings settings;
   settings.security = std::move(*security);
   settings.logins = std::move(*logins);
-  settings.oracle_path = config.property("oraclePath").value_or("");
+  settings.oracle_path = config.text("oraclePath");
   // As in ZooKeeper, a value that makes no sense is the default.
-  if (const auto retries =
-          config.number_in("electionPortBindRetry", settings.bind_retries, 0, Numbers::kIntMax))
-    settings.bind_retries = *retries;
+  settings.bind_retries = Numbers(config).get("electionPortBindRetry");
   settings.election.self = self.id;
-  settings.shares_port = config.flag("paddock.sharedPeerPort", false);
+  settings.shares_port = config.flag("paddock.sharedPeerPort");
   settings.init_limit_ms = int64_t{config.tick_ms} * config.init_limit_ticks;
   settings.election.own = election_addresses(self, settings.shares_port);
   settings.election.listen_port = static_cast<int32_t>(*listen_port);
-  settings.election.listen_on_all = config.flag("quorumListenOnAllIPs", false);
-  settings.election.verifies_addresses = config.flag("paddock.verifyPeerAddresses", false);
+  settings.election.listen_on_all = config.flag("quorumListenOnAllIPs");
+  settings.election.verifies_addresses = config.flag("paddock.verifyPeerAddresses");
   settings.election.follows_moved_peers = config.flag("paddock.followMovedPeers", runs_in_kubernetes());
-  settings.election.connect_timeout_ms = *connect_ms;
-  settings.election.hello_timeout_ms = *hello_ms > 0 ? *hello_ms : sync_ms;
-  settings.election.keep_alive = config.flag("tcpKeepAlive", false);
+  settings.election.connect_timeout_ms = connect_ms;
+  settings.election.hello_timeout_ms =
+      hello_ms > 0 ? hello_ms : int64_t{config.tick_ms} * config.sync_limit_ticks;
+  settings.election.keep_alive = config.flag("tcpKeepAlive");
   settings.election.max_half_open = net::DescriptorBudget::of_process().unidentified_peers();
   settings.learners.max_half_open = settings.election.max_half_open;
   settings.learners.own = peer_addresses(self.quorum);
   settings.learners.listen_on_all = settings.election.listen_on_all;
   settings.learners.listen_host = settings.election.listen_host = *listen_host;
-  settings.learners.connect_timeout_ms = *connect_ms;
+  settings.learners.connect_timeout_ms = connect_ms;
   settings.learners.low_water_bytes = zab::kMaxLowWaterBytes;
   settings.learners.keep_alive = settings.election.keep_alive;
   settings.learners.max_buffer =
-      static_cast<int32_t>(std::min(*max_buffer + std::max(*extra, kLeastExtra), Numbers::kIntMax));
+      static_cast<int32_t>(std::min(max_buffer + std::max(extra, kLeastExtra), int64_t{INT32_MAX}));
   // A learner that is a few large transactions behind must not lose its link.
   settings.learners.max_output_bytes =
       std::max(settings.learners.max_output_bytes, 2 * static_cast<size_t>(settings.learners.max_buffer));

@@ -14,8 +14,8 @@ using Audience = Port::Audience;
 
 // 0 means "no limit" for all of these keys.
 template <class Number>
-void declare_limit(Port& port, std::string_view key, Number value) {
-  if (value > 0) port.limits.push_back(fmt::format("{}={}", key, value));
+void declare_limit(Port& port, config::KeyName key, Number value) {
+  if (value > 0) port.limits.push_back(fmt::format("{}={}", key.name, value));
 }
 
 void declare_client_ports(const Settings& settings, const PortFacts& facts, std::vector<Port>& ports) {

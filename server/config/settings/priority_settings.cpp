@@ -40,16 +40,14 @@ const char* why_never_leader(const config::Config& config, ServerId server) {
 Result<zab::PriorityOptions> priority_options(const config::Config& config,
                                               std::vector<std::string>& ignored) {
   zab::PriorityOptions options;
-  const auto delay_ms = config.number_in("paddock.leaderPriorityDelayMs", options.delay_ms, 1000, 3'600'000);
+  const auto delay_ms = config.number("paddock.leaderPriorityDelayMs");
   if (!delay_ms) return delay_ms.fault();
   options.delay_ms = static_cast<int32_t>(*delay_ms);
   const auto text = config.property(kPriorityKey);
   if (!text) return options;
   const ServerId self{config.server_id};
   const auto priorities = parse_priorities(*text, self);
-  if (!priorities)
-    return make_fault("{}: {}: {}", config.properties.at(kPriorityKey).source, kPriorityKey,
-                      priorities.fault().message);
+  if (!priorities) return config.fault(kPriorityKey, priorities.fault().message);
   if (config.is_standalone()) {
     ignored.push_back(fmt::format("{} on a standalone server", kPriorityKey));
     return options;

@@ -60,16 +60,22 @@ class SecurityChecks {
   // --- Reporting
 
   // A key that is empty or turns something off asks for nothing.
-  bool asks(const std::string& key) const {
+  bool asks(config::KeyName key) const {
     const std::string value = to_lower(trim(config_.property(key).value_or("")));
     return !value.empty() && value != "false" && value != "none";
   }
 
-  bool has_value(const std::string& key, std::string_view value) const {
+  bool has_value(config::KeyName key, std::string_view value) const {
     return to_lower(trim(config_.property(key).value_or(""))) == value;
   }
 
+  static Keys with(Keys keys, config::KeyNames more) {
+    for (const config::KeyName key : more) keys.emplace_back(key.name);
+    return keys;
+  }
+
   // Only the first reason for a key is reported.
+  void report(config::KeyNames keys, std::string_view reason) { report(with({}, keys), reason); }
   void report(Keys keys, std::string_view reason) {
     std::erase_if(keys,
                   [this](const std::string& key) { return !asks(key) || !reported_.insert(key).second; });
@@ -146,7 +152,7 @@ class SecurityChecks {
            "because no client is asked for a certificate");
   }
 
-  void report_plaintext(const std::string& key, const Port& port) {
+  void report_plaintext(config::KeyName key, const Port& port) {
     if (port.accepts_plaintext) report({key}, "for plaintext connections to " + port.report().address);
   }
 
@@ -154,9 +160,9 @@ class SecurityChecks {
     if (settings_.clients.port < 0) report({"client.portUnification"}, "because clientPort is not set");
     const auto users = tls_ports({"client", "secure_client", "etcd", "etcd_metrics"});
     if (users.empty()) {
-      Keys keys = tls_keys(kClientTls, config_.flag("sslQuorum", false));
-      keys.insert(keys.end(), {"client.certReload", "paddock.tlsResumption"});
-      report(keys, "because no client port uses TLS (set secureClientPort)");
+      report(with(tls_keys(kClientTls, config_.flag("sslQuorum")),
+                  {"client.certReload", "paddock.tlsResumption"}),
+             "because no client port uses TLS (set secureClientPort)");
     } else {
       check_stores(kClientTls, users);
       check_certificate_use(kClientTls, users);
@@ -180,10 +186,10 @@ class SecurityChecks {
     if (!settings_.peers) report({"sslQuorum", "portUnification"}, "because this server is standalone");
     const auto users = tls_ports({"quorum", "admin"});
     if (users.empty()) {
-      Keys keys =
-          tls_keys(kQuorumTls, !tls_ports({"client", "secure_client", "etcd", "etcd_metrics"}).empty());
-      keys.emplace_back("sslQuorumReloadCertFiles");
-      return report(keys, "because neither sslQuorum nor admin.forceHttps applies");
+      return report(
+          with(tls_keys(kQuorumTls, !tls_ports({"client", "secure_client", "etcd", "etcd_metrics"}).empty()),
+               {"sslQuorumReloadCertFiles"}),
+          "because neither sslQuorum nor admin.forceHttps applies");
     }
     check_stores(kQuorumTls, users);
     const auto peers = tls_ports({"quorum"});
@@ -204,9 +210,8 @@ class SecurityChecks {
   void check_metrics_tls() {
     const auto users = tls_ports({"metrics", "secure_metrics"});
     if (!settings_.admin.metrics && !settings_.admin.secure_metrics) {
-      Keys keys = tls_keys(kMetricsTls);
-      keys.emplace_back("metricsProvider.httpsPort");
-      return report(keys, "because metricsProvider.className is not the Prometheus provider");
+      return report(with(tls_keys(kMetricsTls), {"metricsProvider.httpsPort"}),
+                    "because metricsProvider.className is not the Prometheus provider");
     }
     if (users.empty()) return report(tls_keys(kMetricsTls), "because metricsProvider.httpsPort is not set");
     check_stores(kMetricsTls, users);
@@ -219,9 +224,8 @@ class SecurityChecks {
   // etcd_settings() reports what concerns an etcd port in plaintext.
   void check_etcd_tls() {
     if (!settings_.etcd.port) {
-      Keys keys = tls_keys(kEtcdTlsGroup);
-      keys.insert(keys.end(), {"paddock.etcd.tls", "paddock.etcd.certificateUsers"});
-      return report(keys, "because there is no etcd port");
+      return report(with(tls_keys(kEtcdTlsGroup), {"paddock.etcd.tls", "paddock.etcd.certificateUsers"}),
+                    "because there is no etcd port");
     }
     const auto& tls = settings_.etcd.port->tls;
     if (!tls || tls->peer_certificate == net::TlsOptions::PeerCertificate::ignored)
@@ -266,7 +270,7 @@ class SecurityChecks {
 
   void check_client_logins() {
     const zookeeper::AccessOptions& access = settings_.zookeeper.access;
-    if (!config_.flag("enforce.auth.enabled", false))
+    if (!config_.flag("enforce.auth.enabled"))
       report({"enforce.auth.schemes"}, "because enforce.auth.enabled is not set");
     const std::vector<std::string>& schemes = access.required_schemes;
     if (std::ranges::count(schemes, "ip") > 0)
@@ -279,11 +283,10 @@ class SecurityChecks {
     if (std::ranges::any_of(schemes, [](const std::string& scheme) { return scheme != "sasl"; }))
       report({"sessionRequireClientSASLAuth"}, "for clients that use another of enforce.auth.schemes");
     if (!access.sasl) {
-      Keys keys = keys_with("superUser");
-      keys.insert(keys.end(), {"SASLAuthenticationProvider.superPassword", "letAnySaslUserDoX",
-                               "kerberos.removeHostFromPrincipal", "kerberos.removeRealmFromPrincipal",
-                               "security.auth_to_local"});
-      report(keys, "because no client can log in with SASL (set java.security.auth.login.config)");
+      report(with(keys_with("superUser"), {"SASLAuthenticationProvider.superPassword", "letAnySaslUserDoX",
+                                           "kerberos.removeHostFromPrincipal",
+                                           "kerberos.removeRealmFromPrincipal", "security.auth_to_local"}),
+             "because no client can log in with SASL (set java.security.auth.login.config)");
     } else if (!access.sasl->passwords.contains("super")) {
       report({"SASLAuthenticationProvider.superPassword"}, "because the JAAS section has no user_super");
     }
@@ -371,7 +374,7 @@ std::vector<std::string> unsupported_restrictions(const config::Config& config, 
         "javax.net.ssl.trustStore is not supported, so certificates of the system's CAs are accepted; set "
         "ssl.quorum.trustStore.location instead");
   }
-  const std::string provider = config.property("authProvider.x509").value_or("");
+  const std::string provider = config.text("authProvider.x509");
   if (verifies_clients && !provider.empty() &&
       provider != "org.apache.zookeeper.server.auth.X509AuthenticationProvider") {
     found.emplace_back(

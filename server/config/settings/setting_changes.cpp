@@ -1,7 +1,6 @@
 #include "server/config/settings/setting_changes.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "protocol/membership/membership_lines.h"
@@ -9,50 +8,6 @@
 
 namespace paddock {
 namespace {
-
-// What Host::adjust() takes over.
-constexpr auto kAdjustable = std::to_array<std::string_view>({
-    "4lw.commands.whitelist",
-    "connection_throttle_decrease_ratio",
-    "connection_throttle_drop_decrease",
-    "connection_throttle_drop_increase",
-    "connection_throttle_fill_count",
-    "connection_throttle_fill_time",
-    "connection_throttle_freeze_time",
-    "connection_throttle_global_session_weight",
-    "connection_throttle_local_session_weight",
-    "connection_throttle_renew_session_weight",
-    "connection_throttle_tokens",
-    "connection_throttle_weight_enabled",
-    "fsync.warningthresholdms",
-    "globalOutstandingLimit",
-    "maxClientCnxns",
-    "maxCnxns",
-    "maxSessionTimeout",
-    "minSessionTimeout",
-    "netty.server.outstandingHandshake.limit",
-    "paddock.diskReserveMiB",
-    "paddock.leaderPriority",
-    "paddock.leaderPriorityDelayMs",
-    "paddock.log.level",
-    "paddock.maxAuthFailuresPerMinute",
-    "paddock.maxConnectsPerSecond",
-    "paddock.maxEventBytes",
-    "paddock.maxIdentitiesPerConnection",
-    "paddock.maxMemoryMiB",
-    "paddock.maxRequestBytesPerConnection",
-    "paddock.maxRequestsPerConnection",
-    "paddock.maxSessions",
-    "paddock.maxWatches",
-    "paddock.maxWatchesPerConnection",
-    "paddock.scrub.bytesPerSecond",
-    "paddock.scrub.intervalSeconds",
-    "request_stale_latency_check",
-    "request_throttle_drop_stale",
-    "request_throttle_max_requests",
-    "throttled_op_wait_time",
-});
-static_assert(std::ranges::is_sorted(kAdjustable));
 
 // -D options win over the file.
 std::map<std::string, std::string> values_of(const config::Config& config) {
@@ -69,7 +24,8 @@ std::map<std::string, std::string> values_of(const config::Config& config) {
 }  // namespace
 
 bool is_adjustable(std::string_view key) {
-  return std::ranges::binary_search(kAdjustable, key) ||
+  const config::KnownKey* const known = config::find_known_key(key);
+  return (known != nullptr && known->effect == config::Effect::at_reload) ||
          key.starts_with("X509AuthenticationProvider.superUser.") || key.starts_with("paddock.reader.");
 }
 

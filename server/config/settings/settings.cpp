@@ -26,64 +26,59 @@
 namespace paddock {
 namespace {
 
-constexpr int64_t kIntMax = Numbers::kIntMax;
-
 bool speaks_tls(const config::Config& config) {
-  return config.secure_client_port >= 0 ||
-         (config.client_port >= 0 && config.flag("client.portUnification", false));
+  return config.secure_client_port >= 0 || (config.client_port >= 0 && config.flag("client.portUnification"));
 }
 
 znode::Options znode_options(const config::Config& config, Numbers& numbers) {
   znode::Options options;
-  options.extended_types = config.flag("extendedTypesEnabled", false);
-  options.emulate_353_ttl = config.flag("emulate353TTLNodes", false);
-  options.enforce_quota = config.flag("enforceQuota", false);
-  options.skip_acl = config.property("skipACL") == "yes";
-  options.isolation = config.flag("paddock.isolation", false);
-  options.digest_auth = config.flag("DigestAuthenticationProvider.enabled", true);
-  options.super_digest = config.property("DigestAuthenticationProvider.superDigest").value_or("");
-  options.digest_algorithm =
-      config.property("DigestAuthenticationProvider.digestAlg").value_or(options.digest_algorithm);
+  options.extended_types = config.flag("extendedTypesEnabled");
+  options.emulate_353_ttl = config.flag("emulate353TTLNodes");
+  options.enforce_quota = config.flag("enforceQuota");
+  options.skip_acl = config.text("skipACL") == "yes";
+  options.isolation = config.flag("paddock.isolation");
+  options.digest_auth = config.flag("DigestAuthenticationProvider.enabled");
+  options.super_digest = config.text("DigestAuthenticationProvider.superDigest");
+  options.digest_algorithm = config.text("DigestAuthenticationProvider.digestAlg");
   options.x509_auth = speaks_tls(config);
   options.sasl_auth = has_sasl_provider(config);
-  options.any_sasl_user = config.property("letAnySaslUserDoX").value_or("");
-  options.x509_super_user = config.property("X509AuthenticationProvider.superUser").value_or("");
-  options.container_never_used_ms = numbers.get("znode.container.maxNeverUsedIntervalMs", 0, 0, kIntMax);
+  options.any_sasl_user = config.text("letAnySaslUserDoX");
+  options.x509_super_user = config.text("X509AuthenticationProvider.superUser");
+  options.container_never_used_ms = numbers.get("znode.container.maxNeverUsedIntervalMs");
   options.reconfig_enabled = config.reconfig_enabled;
   options.standalone = config.is_standalone();
-  const int64_t max_buffer = numbers.get("jute.maxbuffer", 0xfffff, 1, kIntMax);
+  const int64_t max_buffer = numbers.get("jute.maxbuffer");
   const int64_t usual_extra = default_extra_packet_bytes(config, max_buffer);
   options.max_txn_bytes =
-      znode::max_txn_bytes_for(max_buffer, numbers.get("jute.maxbuffer.extrasize", usual_extra, 0, kIntMax));
-  options.close_session_lists_paths = config.flag("closeSessionTxn.enabled", true);
+      znode::max_txn_bytes_for(max_buffer, numbers.get("jute.maxbuffer.extrasize", usual_extra));
+  options.close_session_lists_paths = config.flag("closeSessionTxn.enabled");
   return options;
 }
 
 constexpr const char* kLocalWeight = "connection_throttle_local_session_weight";
 
 // A weight below 1, or below that of a local session, is not taken.
-int64_t weight_of(Numbers& numbers, const char* name, int64_t otherwise) {
-  const int64_t least = numbers.get(kLocalWeight, 1, -kIntMax, kIntMax);
-  const int64_t weight = numbers.get(name, otherwise, -kIntMax, kIntMax);
+int64_t weight_of(Numbers& numbers, config::NumberKey key, int64_t otherwise) {
+  const int64_t least = numbers.get(kLocalWeight);
+  const int64_t weight = numbers.get(key);
   return weight <= 0 ? otherwise : std::max(weight, least);
 }
 
 zookeeper::ThrottleOptions throttle_options(const config::Config& config, Numbers& numbers) {
   zookeeper::ThrottleOptions options;
-  options.tokens = numbers.get("connection_throttle_tokens", 0, 0, kIntMax);
-  options.fill_time_ms = numbers.get("connection_throttle_fill_time", options.fill_time_ms, 1, kIntMax);
-  options.fill_count = numbers.get("connection_throttle_fill_count", options.fill_count, 0, kIntMax);
-  options.freeze_time_ms =
-      numbers.get("connection_throttle_freeze_time", options.freeze_time_ms, -1, kIntMax);
-  options.drop_increase = numbers.get_share("connection_throttle_drop_increase", options.drop_increase);
-  options.drop_decrease = numbers.get_share("connection_throttle_drop_decrease", options.drop_decrease);
-  options.decrease_ratio = numbers.get_share("connection_throttle_decrease_ratio", options.decrease_ratio);
-  options.weighted = config.flag("connection_throttle_weight_enabled", false);
+  options.tokens = numbers.get("connection_throttle_tokens");
+  options.fill_time_ms = numbers.get("connection_throttle_fill_time");
+  options.fill_count = numbers.get("connection_throttle_fill_count");
+  options.freeze_time_ms = numbers.get("connection_throttle_freeze_time");
+  options.drop_increase = numbers.get_share("connection_throttle_drop_increase");
+  options.drop_decrease = numbers.get_share("connection_throttle_drop_decrease");
+  options.decrease_ratio = numbers.get_share("connection_throttle_decrease_ratio");
+  options.weighted = config.flag("connection_throttle_weight_enabled");
   options.new_session_weight =
       weight_of(numbers, "connection_throttle_global_session_weight", options.new_session_weight);
-  const int64_t local = numbers.get(kLocalWeight, options.local_session_weight, -kIntMax, kIntMax);
+  const int64_t local = numbers.get(kLocalWeight);
   if (local > 0) options.local_session_weight = local;
-  options.local_sessions = !config.is_standalone() && config.flag("localSessionsEnabled", false);
+  options.local_sessions = !config.is_standalone() && config.flag("localSessionsEnabled");
   options.renewed_session_weight =
       weight_of(numbers, "connection_throttle_renew_session_weight", options.renewed_session_weight);
   return options;
@@ -92,38 +87,35 @@ zookeeper::ThrottleOptions throttle_options(const config::Config& config, Number
 // What ZooKeeper does not take of them it warns of, and leaves the limit as it was.
 zookeeper::LargeRequestOptions large_request_options(Numbers& numbers) {
   zookeeper::LargeRequestOptions options;
-  const int64_t threshold = numbers.get("largeRequestThreshold", -1, -kIntMax, kIntMax);
+  const int64_t threshold = numbers.get("largeRequestThreshold");
   if (threshold > 0) options.threshold = threshold;
-  const int64_t max_bytes = numbers.get("largeRequestMaxBytes", options.max_bytes, -kIntMax, kIntMax);
+  const int64_t max_bytes = numbers.get("largeRequestMaxBytes");
   if (max_bytes > 0) options.max_bytes = max_bytes;
   return options;
 }
 
 zookeeper::RequestThrottleOptions request_throttle_options(const config::Config& config, Numbers& numbers) {
   zookeeper::RequestThrottleOptions options;
-  options.max_requests = numbers.get("request_throttle_max_requests", 0, -kIntMax, kIntMax);
+  options.max_requests = numbers.get("request_throttle_max_requests");
   options.drops_late =
-      config.flag("request_throttle_drop_stale", true) && config.flag("request_stale_latency_check", false);
-  options.wait_ms = numbers.get("throttled_op_wait_time", 0, -kIntMax, kIntMax);
+      config.flag("request_throttle_drop_stale") && config.flag("request_stale_latency_check");
+  options.wait_ms = numbers.get("throttled_op_wait_time");
   return options;
 }
 
 zookeeper::AnswerLimits answer_limits(const config::Config& config, Numbers& numbers) {
   constexpr int64_t kLargestResponse = 1 << 30;
   zookeeper::AnswerLimits limits;
-  limits.usual_bytes = static_cast<size_t>(
-      numbers.get("jute.maxbuffer", static_cast<int64_t>(limits.usual_bytes), 1, kIntMax));
+  limits.usual_bytes = numbers.get_size("jute.maxbuffer");
   // ZooKeeper lists any number of children. Keeper's responses need a lower limit, because they can be much
   // larger than the tree.
   const bool is_bounded =
-      config.property("paddock.hardening") == "strict" || config.flag("paddock.keeperExtensions", false);
+      config.property("paddock.hardening") == "strict" || config.flag("paddock.keeperExtensions");
   const int64_t usual_max = is_bounded ? static_cast<int64_t>(limits.max_bytes) : kLargestResponse;
-  limits.max_bytes =
-      static_cast<size_t>(numbers.get("paddock.maxAnswerBytes", usual_max, 1 << 16, kLargestResponse));
-  limits.multi_read_operations = numbers.get("multiRead.maxOps", 0, -kIntMax, kIntMax);
+  limits.max_bytes = static_cast<size_t>(numbers.get("paddock.maxAnswerBytes", usual_max));
+  limits.multi_read_operations = numbers.get("multiRead.maxOps");
   if (config.property("multiRead.maxResponseBytes")) {
-    constexpr int64_t kLongMax = std::numeric_limits<int64_t>::max();
-    limits.multi_read_payload = numbers.get("multiRead.maxResponseBytes", 0, -kLongMax, kLongMax);
+    limits.multi_read_payload = numbers.get("multiRead.maxResponseBytes", 0);
     limits.multi_read_bytes = limits.max_bytes;
   }
   return limits;
@@ -131,15 +123,14 @@ zookeeper::AnswerLimits answer_limits(const config::Config& config, Numbers& num
 
 zookeeper::Options zookeeper_options(const config::Config& config, Numbers& numbers) {
   zookeeper::Options options;
-  options.leader_serves = config.is_standalone() || config.property("leaderServes") != "no";
-  options.upgrade_local_sessions = config.flag("localSessionsUpgradingEnabled", false);
-  options.transparent_failover = config.flag("paddock.transparentFailover", true);
-  options.linearizable_reads = config.flag("paddock.linearizableReads", false);
-  options.keeper_extensions = config.flag("paddock.keeperExtensions", false);
+  options.leader_serves = config.is_standalone() || config.text("leaderServes") != "no";
+  options.upgrade_local_sessions = config.flag("localSessionsUpgradingEnabled");
+  options.transparent_failover = config.flag("paddock.transparentFailover");
+  options.linearizable_reads = config.flag("paddock.linearizableReads");
+  options.keeper_extensions = config.flag("paddock.keeperExtensions");
   options.min_session_timeout_ms = config.min_session_timeout_ms;
   options.max_session_timeout_ms = config.max_session_timeout_ms;
-  options.global_outstanding_limit =
-      numbers.get("globalOutstandingLimit", options.global_outstanding_limit, 1, kIntMax);
+  options.global_outstanding_limit = numbers.get("globalOutstandingLimit");
   options.connection_throttle = throttle_options(config, numbers);
   options.large_requests = large_request_options(numbers);
   options.request_throttle = request_throttle_options(config, numbers);
@@ -150,10 +141,10 @@ zookeeper::Options zookeeper_options(const config::Config& config, Numbers& numb
 replica::ReplicaOptions replica_options(const config::Config& config, Numbers& numbers) {
   replica::ReplicaOptions options;
   options.standalone = config.is_standalone();
-  options.read_only_mode = config.flag("readonlymode.enabled", false);
-  options.audit = config.flag("audit.enable", false);
+  options.read_only_mode = config.flag("readonlymode.enabled");
+  options.audit = config.flag("audit.enable");
   // ZooKeeper's stand-alone server has none either.
-  options.local_sessions = !options.standalone && config.flag("localSessionsEnabled", false);
+  options.local_sessions = !options.standalone && config.flag("localSessionsEnabled");
   // Stand-alone session ids begin with 1, whatever myid says.
   options.engine.self = ServerId{options.standalone ? 1 : config.server_id};
   options.engine.membership =
@@ -166,33 +157,28 @@ replica::ReplicaOptions replica_options(const config::Config& config, Numbers& n
   options.engine.has_oracle = config.property("oraclePath").has_value();
   options.engine.tick_ms = config.tick_ms;
   if (config.init_limit_ticks > 0) options.engine.init_limit_ticks = config.init_limit_ticks;
-  options.engine.connect_limit_ticks = numbers.get_int("connectToLearnerMasterLimit", 0, 0);
+  options.engine.connect_limit_ticks = numbers.get_int("connectToLearnerMasterLimit");
   if (config.sync_limit_ticks > 0) options.engine.sync_limit_ticks = config.sync_limit_ticks;
-  options.engine.unreachable_ms = numbers.get_int("paddock.unreachableMs", options.engine.unreachable_ms, 0);
+  options.engine.unreachable_ms = numbers.get_int("paddock.unreachableMs");
   // With follower commit, ordinary reads on other servers miss recent writes far more often than in
   // ZooKeeper. Linearizable reads do not.
   options.engine.follower_commit =
-      config.flag("paddock.followerCommit", config.flag("paddock.linearizableReads", false));
-  options.engine.stall_ms = numbers.get_int("paddock.leaderStallMs", options.engine.stall_ms, 0);
-  options.engine.commit_cache_count =
-      static_cast<size_t>(std::max<int64_t>(500, numbers.get_int("commitLogCount", 500, 0)));
+      config.flag("paddock.followerCommit", config.flag("paddock.linearizableReads"));
+  options.engine.stall_ms = numbers.get_int("paddock.leaderStallMs");
+  options.engine.commit_cache_count = std::max<size_t>(500, numbers.get_size("commitLogCount"));
   // Of an epoch. Lower in tests: 2^32 transactions take a day.
-  options.engine.snapshot_syncs = static_cast<size_t>(numbers.get_int(
-      "leader.maxConcurrentSnapSyncs", static_cast<int32_t>(options.engine.snapshot_syncs), 1));
-  options.engine.diff_syncs = static_cast<size_t>(
-      numbers.get_int("leader.maxConcurrentDiffSyncs", static_cast<int32_t>(options.engine.diff_syncs), 1));
-  options.engine.last_counter = static_cast<uint32_t>(
-      numbers.get("paddock.lastCounter", options.engine.last_counter, 1, options.engine.last_counter));
+  options.engine.snapshot_syncs = numbers.get_size("leader.maxConcurrentSnapSyncs");
+  options.engine.diff_syncs = numbers.get_size("leader.maxConcurrentDiffSyncs");
+  options.engine.last_counter = static_cast<uint32_t>(numbers.get("paddock.lastCounter"));
   // Java's default delay spares masters the observers of one that is gone, all at once.
-  options.engine.observer_master_port = numbers.get_int("observerMasterPort", 0, 0);
+  options.engine.observer_master_port = numbers.get_int("observerMasterPort");
   const int32_t rest_ms = options.engine.observer_master_port > 0 ? 200 : 0;
-  options.engine.observer_election_delay_ms = numbers.get_int("observer.election.DelayMs", rest_ms, 0);
-  options.engine.observer_reconnect_delay_ms = numbers.get_int("observer.reconnectDelayMs", 0, 0);
+  options.engine.observer_election_delay_ms =
+      static_cast<int32_t>(numbers.get("observer.election.DelayMs", rest_ms));
+  options.engine.observer_reconnect_delay_ms = numbers.get_int("observer.reconnectDelayMs");
   options.tick_ms = config.tick_ms;
-  options.container_check_interval_ms =
-      numbers.get("znode.container.checkIntervalMs", options.container_check_interval_ms, 1, kIntMax);
-  options.container_max_per_minute =
-      numbers.get_int("znode.container.maxPerMinute", options.container_max_per_minute, 1);
+  options.container_check_interval_ms = numbers.get("znode.container.checkIntervalMs");
+  options.container_max_per_minute = numbers.get_int("znode.container.maxPerMinute");
   return options;
 }
 
@@ -212,20 +198,17 @@ store::StoreOptions store_options(const config::Config& config, Numbers& numbers
     const zab::Lineage lineage = zab::decode_lineage(stored);
     return lineage.voters == zab::Membership{} && !lineage.owner;
   };
-  options.autocreates_database = config.flag("db.autocreate", true);
-  options.autocreates_directories = config.flag("datadir.autocreate", true);
-  options.trusts_missing_snapshot = config.flag("snapshot.trust.empty", false);
+  options.autocreates_database = config.flag("db.autocreate");
+  options.autocreates_directories = config.flag("datadir.autocreate");
+  options.trusts_missing_snapshot = config.flag("snapshot.trust.empty");
   options.lock_patience = {kStartPatience, tell_of_wait};
   options.data_dir = config.data_dir;
   options.data_log_dir = store::resolve_dirs(config.data_dir, config.data_log_dir).log_dir;
   // ZooKeeper takes 0 for "no preallocation"; our segments have a least size instead.
-  const int64_t kib =
-      numbers.get("preAllocSize", static_cast<int64_t>(options.wal.segment_bytes >> 10), 0, kIntMax);
+  const int64_t kib = numbers.get("preAllocSize");
   options.wal.segment_bytes = static_cast<uint64_t>(std::max<int64_t>(kib, 1024)) << 10;
-  options.wal.sync = config.property("forceSync") != "no";
-  options.checkpoint_tail_bytes = static_cast<uint64_t>(
-      numbers.get("paddock.checkpoint.tailBytes", static_cast<int64_t>(options.checkpoint_tail_bytes), 1,
-                  int64_t{1} << 40));
+  options.wal.sync = config.text("forceSync") != "no";
+  options.checkpoint_tail_bytes = static_cast<uint64_t>(numbers.get("paddock.checkpoint.tailBytes"));
   return options;
 }
 
@@ -234,23 +217,19 @@ net::ClientServerOptions client_options(const config::Config& config, Numbers& n
   options.address = config.client_port_address;
   options.port = config.client_port;
   options.backlog = config.client_port_listen_backlog;
-  options.max_frame = numbers.get_int("jute.maxbuffer", options.max_frame, 1);
+  options.max_frame = numbers.get_int("jute.maxbuffer");
   // ClickHouse reads up to 65,409 keys of a KeeperMap table at once, so each may have 500 bytes.
-  if (config.flag("paddock.keeperExtensions", false)) options.max_large_read = 32 << 20;
+  if (config.flag("paddock.keeperExtensions")) options.max_large_read = 32 << 20;
   options.max_per_address = config.max_client_connections;
-  options.max_total = numbers.get_int("maxCnxns", 0, 0);
-  options.sessionless_timeout_ms =
-      numbers.get_int("nio.sessionlessCnxnTimeout", options.sessionless_timeout_ms, 1);
-  options.keep_alive = config.flag("clientTcpKeepAlive", false);
-  options.io_threads_min_connections =
-      static_cast<size_t>(numbers.get("paddock.ioThreadsMinConnections",
-                                      static_cast<int64_t>(options.io_threads_min_connections), 0, kIntMax));
+  options.max_total = numbers.get_int("maxCnxns");
+  options.sessionless_timeout_ms = numbers.get_int("nio.sessionlessCnxnTimeout");
+  options.keep_alive = config.flag("clientTcpKeepAlive");
+  options.io_threads_min_connections = numbers.get_size("paddock.ioThreadsMinConnections");
   options.secure_address = config.secure_client_port_address;
   options.secure_port = config.secure_client_port;
-  options.unified = config.client_port >= 0 && config.flag("client.portUnification", false);
-  options.max_handshakes = numbers.get_int("netty.server.outstandingHandshake.limit", -1, -1);
-  options.handshake_timeout_ms =
-      numbers.get("ssl.handshakeDetectionTimeoutMillis", options.handshake_timeout_ms, 1, kIntMax);
+  options.unified = config.client_port >= 0 && config.flag("client.portUnification");
+  options.max_handshakes = numbers.get_int("netty.server.outstandingHandshake.limit");
+  options.handshake_timeout_ms = numbers.get("ssl.handshakeDetectionTimeoutMillis");
   return options;
 }
 
@@ -258,7 +237,7 @@ net::ClientServerOptions client_options(const config::Config& config, Numbers& n
 int64_t idle_poll_us(Numbers& numbers) {
   constexpr int64_t kUsualUs = 200;
   const bool has_spare = available_processors() >= 2;
-  return numbers.get("paddock.idlePollUs", has_spare ? kUsualUs : 0, 0, 10'000);
+  return numbers.get("paddock.idlePollUs", has_spare ? kUsualUs : 0);
 }
 
 // Otherwise nobody could log in, and the reason would be nowhere.
@@ -282,7 +261,7 @@ Status refuse_what_cannot_be(const config::Config& config) {
   }
   if (config.is_standalone() && config.property("paddock.ownServer"))
     return make_fault("paddock.ownServer needs server.N lines and standaloneEnabled=false");
-  if (config.flag("paddock.linearizableReads", false) && config.flag("readonlymode.enabled", false)) {
+  if (config.flag("paddock.linearizableReads") && config.flag("readonlymode.enabled")) {
     return make_fault(
         "paddock.linearizableReads and readonlymode.enabled exclude each other: a server without a quorum "
         "can only serve reads that may be stale");
@@ -293,21 +272,20 @@ Status refuse_what_cannot_be(const config::Config& config) {
 std::optional<PathLogOptions> path_log_options(const config::Config& config, Numbers& numbers) {
   constexpr int64_t kDepth = 4;  // ZooKeeper tells no more of a path, whatever maxDepth says
   PathLogOptions options;
-  options.first_ms = numbers.get("pathStats.initialDelay", 5, 0, kIntMax) * 60'000;
-  options.every_ms = numbers.get("pathStats.delay", 5, 1, kIntMax) * 60'000;
-  options.window_ms = numbers.get("pathStats.slotDuration", 15, 1, 86'400) *
-                      numbers.get("pathStats.slotCapacity", 60, 1, kIntMax) * 1000;
-  options.depth = static_cast<size_t>(std::min(kDepth, numbers.get("pathStats.maxDepth", 6, 1, kIntMax)));
-  options.count = static_cast<size_t>(numbers.get("pathStats.topPathMax", 20, 1, 1000));
-  return config.flag("pathStats.enabled", false) ? std::optional(options) : std::nullopt;
+  options.first_ms = numbers.get("pathStats.initialDelay") * 60'000;
+  options.every_ms = numbers.get("pathStats.delay") * 60'000;
+  options.window_ms = numbers.get("pathStats.slotDuration") * numbers.get("pathStats.slotCapacity") * 1000;
+  options.depth = static_cast<size_t>(std::min(kDepth, numbers.get("pathStats.maxDepth")));
+  options.count = numbers.get_size("pathStats.topPathMax");
+  return config.flag("pathStats.enabled") ? std::optional(options) : std::nullopt;
 }
 
 }  // namespace
 
 Result<logging::Options> log_options(const config::Config& config) {
   logging::Options options;
-  options.file = config.property("paddock.log.file").value_or("");
-  options.level = config.property("paddock.log.level").value_or(options.level);
+  options.file = config.text("paddock.log.file");
+  options.level = config.text("paddock.log.level");
   if (auto known = logging::check_level(options.level); !known) return known.fault();
   return options;
 }
@@ -328,20 +306,19 @@ Result<Settings> settings_of(const config::Config& config) {
   if (auto able = set_limits(config, numbers, settings); !able) return able.fault();
   settings.clients.large_request = static_cast<int32_t>(settings.zookeeper.large_requests.threshold);
   settings.four_letter_whitelist = config.four_letter_whitelist;
-  settings.read_only_mode = config.flag("readonlymode.enabled", false);
+  settings.read_only_mode = config.flag("readonlymode.enabled");
   settings.server_id = config.server_id;
-  settings.slow_sync_ms = numbers.get("fsync.warningthresholdms", settings.slow_sync_ms, 0, kIntMax);
+  settings.slow_sync_ms = numbers.get("fsync.warningthresholdms");
   settings.idle_poll_us = idle_poll_us(numbers);
-  settings.io_threads = static_cast<size_t>(
-      numbers.get("paddock.ioThreads", default_io_threads(available_processors()), 0, kMaxIoThreads));
+  settings.io_threads =
+      static_cast<size_t>(numbers.get("paddock.ioThreads", default_io_threads(available_processors())));
   store::ScrubOptions& scrub = settings.scrub;
-  scrub.interval_s = numbers.get("paddock.scrub.intervalSeconds", scrub.interval_s, 0, 366 * int64_t{86'400});
-  scrub.bytes_per_s =
-      numbers.get("paddock.scrub.bytesPerSecond", scrub.bytes_per_s, 64 << 10, int64_t{1} << 40);
-  scrub.runs_at_start = config.flag("paddock.scrub.atStart", false);
+  scrub.interval_s = numbers.get("paddock.scrub.intervalSeconds");
+  scrub.bytes_per_s = numbers.get("paddock.scrub.bytesPerSecond");
+  scrub.runs_at_start = config.flag("paddock.scrub.atStart");
   HistorySettings& history = settings.history;
-  history.hours = numbers.get("paddock.history.hours", history.hours, 0, 1'000'000);
-  history.max_bytes = numbers.get("paddock.history.maxBytes", history.max_bytes, 1 << 20, int64_t{1} << 50);
+  history.hours = numbers.get("paddock.history.hours");
+  history.max_bytes = numbers.get("paddock.history.maxBytes");
   settings.path_log = path_log_options(config, numbers);
   settings.quorum = !config.is_standalone();
   settings.membership = config.membership;

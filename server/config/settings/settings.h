@@ -36,15 +36,15 @@ struct PeerSettings {
   std::shared_ptr<const net::PeerLogins> logins;     // of both; null: nobody logs in
   std::string oracle_path;                           // of two voters; empty: there is none
   // electionPortBindRetry: seconds to wait until the own address is one of this machine. 0: no limit
-  int64_t bind_retries = 3;
+  int64_t bind_retries = 0;
   bool shares_port = false;  // paddock.sharedPeerPort
   int64_t init_limit_ms = 0;
 };
 
 // Of the history of every node.
 struct HistorySettings {
-  int64_t hours = 168;  // 0: there is none
-  int64_t max_bytes = 512 << 20;
+  int64_t hours = 0;  // 0: there is none
+  int64_t max_bytes = 0;
 };
 
 struct Settings {
@@ -57,7 +57,7 @@ struct Settings {
   bool read_only_mode = false;
   int64_t server_id = 0;
   bool quorum = false;
-  int64_t slow_sync_ms = 1000;        // a write that takes the disk longer is told in the log
+  int64_t slow_sync_ms = 0;           // a write that takes the disk longer is told in the log
   int64_t idle_poll_us = 0;           // what the loop looks for work before it sleeps
   size_t io_threads = 0;              // 0: the loop does all socket work
   bool confined = false;              // once it serves the kernel does for it only what a server needs

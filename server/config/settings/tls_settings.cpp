@@ -15,34 +15,41 @@ std::vector<std::string> split_list(const std::string& text) {
   return {parts.begin(), parts.end()};
 }
 
+// The end of a key's name, such as "keyStore.type". It compiles only if some group has such a key.
+struct KeyEnd {
+  consteval KeyEnd(const char* literal) : text(literal) {
+    const auto has_it = [this](const config::KnownKey& key) { return key.name.ends_with(text); };
+    if (std::ranges::none_of(config::known_keys(), has_it)) config::key_is_not_in_the_table();
+  }
+  std::string_view text;
+};
+
 // Reads one group of settings and keeps the first fault.
 class Reader {
  public:
   Reader(const config::Config& config, std::string prefix) : config_(config), prefix_(std::move(prefix)) {}
 
-  std::string text(const std::string& name) const { return config_.property(prefix_ + name).value_or(""); }
-  bool flag(const std::string& name, bool otherwise) const { return config_.flag(prefix_ + name, otherwise); }
-  void refuse(const std::string& name, const std::string& why) {
-    const auto where = config_.properties.find(prefix_ + name);
-    const std::string source = where == config_.properties.end() ? "" : where->second.source + ": ";
-    if (status_) status_ = make_fault("{}{}{}: {}", source, prefix_, name, why);
+  std::string text(KeyEnd end, std::string_view store = "") const { return config_.text(key(end, store)); }
+  bool flag(KeyEnd end) const { return config_.flag(key(end)); }
+  void refuse(KeyEnd end, const std::string& why, std::string_view store = "") {
+    if (status_) status_ = config_.fault(key(end, store), why);
   }
   const Status& status() const { return status_; }
 
   certs::KeyFile file(const std::string& store) {
-    certs::KeyFile file{text(store + ".location"), text(store + ".password"), to_upper(text(store + ".type")),
-                        text(store + ".passwordPath")};
+    certs::KeyFile file{text(".location", store), text(".password", store), to_upper(text(".type", store)),
+                        text(".passwordPath", store)};
     const std::vector<std::string> known = {"", "JKS", "PEM", "PKCS12", "BCFKS"};
     if (std::find(known.begin(), known.end(), file.type) == known.end()) {
-      refuse(store + ".type", "'" + file.type + "' is not JKS, PEM, PKCS12 or BCFKS");
+      refuse(".type", "'" + file.type + "' is not JKS, PEM, PKCS12 or BCFKS", store);
     }
     return file;
   }
 
   PeerCertificate peer_certificate() {
     if (prefix_ == kMetricsTls) {
-      if (flag("need.client.auth", true)) return PeerCertificate::demanded;
-      return flag("want.client.auth", true) ? PeerCertificate::taken : PeerCertificate::ignored;
+      if (flag("need.client.auth")) return PeerCertificate::demanded;
+      return flag("want.client.auth") ? PeerCertificate::taken : PeerCertificate::ignored;
     }
     const std::string wanted = to_upper(text("clientAuth"));
     if (wanted.empty() || wanted == "NEED") return PeerCertificate::demanded;
@@ -61,8 +68,8 @@ class Reader {
              (config_.property(other + "trustStore.location") == trusted ||
               config_.property(other + "server.trustStore.location") == trusted);
     };
-    if (prefix_ != kMetricsTls) return flag(name, by_default);
-    return flag(name, is_set_for(kClientTls) || is_set_for(kQuorumTls));
+    if (prefix_ != kMetricsTls) return config_.flag(prefix_ + name, by_default);
+    return config_.flag(prefix_ + name, is_set_for(kClientTls) || is_set_for(kQuorumTls));
   }
 
   // As in ZooKeeper 3.10, server.trustStore replaces trustStore for incoming connections, and
@@ -77,7 +84,7 @@ class Reader {
     if (!has_trust) return;
     options.trust_store = "server.trustStore";
     options.trusted = file(options.trust_store);
-    options.has_legacy_rules = flag("server.trustStore.legacyRules", false);
+    options.has_legacy_rules = flag("server.trustStore.legacyRules");
   }
 
   // enabledProtocols lists the versions, and protocol names the newest. ZooKeeper's client port ignores that.
@@ -90,6 +97,10 @@ class Reader {
   }
 
  private:
+  std::string key(KeyEnd end, std::string_view store = "") const {
+    return fmt::format("{}{}{}", prefix_, store, end.text);
+  }
+
   const config::Config& config_;
   const std::string prefix_;
   Status status_ = ok_status();
@@ -109,18 +120,18 @@ Result<net::TlsOptions> tls_options(const config::Config& config, const std::str
     reader.refuse("keyStore.keyLocation", "set " + prefix + "keyStore.location to the key's certificate");
   }
   options.trusted = reader.file("trustStore");
-  options.has_legacy_rules = reader.flag("trustStore.legacyRules", false);
+  options.has_legacy_rules = reader.flag("trustStore.legacyRules");
   options.trusts_key_entries = prefix == kMetricsTls;
   if (clients || quorum) reader.separate_directions(options);
   options.peer_certificate = reader.peer_certificate();
-  options.check_client_address = clients && reader.flag("hostnameVerification", true) &&
-                                 reader.flag("clientHostnameVerification", false);
+  options.check_client_address =
+      clients && reader.flag("hostnameVerification") && reader.flag("clientHostnameVerification");
   options.strict = config.property("paddock.hardening") == "strict";
   options.protocols = reader.protocols();
   options.ciphers = split_list(reader.text("ciphersuites"));
-  if (quorum) options.reload = config.flag("sslQuorumReloadCertFiles", true);
-  if (clients) options.reload = config.flag("client.certReload", true);
-  if (clients) options.resumption = config.flag("paddock.tlsResumption", true);
+  if (quorum) options.reload = config.flag("sslQuorumReloadCertFiles");
+  if (clients) options.reload = config.flag("client.certReload");
+  if (clients) options.resumption = config.flag("paddock.tlsResumption");
   using Revocation = net::TlsOptions::Revocation;
   if (reader.checks_revocation("crl")) options.revocation = Revocation::by_crl;
   if (reader.checks_revocation("ocsp")) options.revocation = Revocation::by_ocsp;
@@ -131,8 +142,8 @@ Result<net::TlsOptions> tls_options(const config::Config& config, const std::str
   if (!reader.text("context.supplier.class").empty()) {
     reader.refuse("context.supplier.class", "it names a Java class, which Paddock cannot run");
   }
-  const bool checks_names = quorum ? reader.flag("hostnameVerification", true) : options.check_client_address;
-  if (checks_names && reader.flag("allowReverseDnsLookup", false)) {
+  const bool checks_names = quorum ? reader.flag("hostnameVerification") : options.check_client_address;
+  if (checks_names && reader.flag("allowReverseDnsLookup")) {
     reader.refuse("allowReverseDnsLookup",
                   quorum ? "a server is verified by the names in its server line"
                          : "a client is verified by its address only; reverse DNS is not used");

@@ -108,8 +108,8 @@ Result<std::string> dev_configuration(std::string text, const std::string& file,
     if (!config::has_field(key)) keys.insert(key);
   }
   text += "\n\n";  // the last line may end with a backslash
-  const auto by_default = [&](std::string_view key, std::string_view value) {
-    if (!keys.contains(key)) text += fmt::format("{}={}\n", key, value);
+  const auto by_default = [&](config::KeyName key, std::string_view value) {
+    if (!keys.contains(key.name)) text += fmt::format("{}={}\n", key.name, value);
   };
   by_default("clientPort", "2181");
   by_default("clientPortAddress", "127.0.0.1");

@@ -54,9 +54,9 @@ TEST_CASE("what is not said has ZooKeeper's default") {
 
 TEST_CASE("a boolean is true in any letter case; what else a property says is false, and remarked") {
   const Config config = parsed("dataDir=/d\nlocalSessionsEnabled=True\nenforceQuota=True\naudit.enable=yes");
-  CHECK(config.flag("localSessionsEnabled", false));
-  CHECK(config.flag("enforceQuota", false));
-  CHECK_FALSE(config.flag("audit.enable", true));
+  CHECK(config.flag("localSessionsEnabled"));
+  CHECK(config.flag("enforceQuota"));
+  CHECK_FALSE(config.flag("audit.enable"));
   CHECK(config.remarks ==
         std::vector<std::string>{
             "zoo.cfg:4: audit.enable: 'yes' is neither true nor false, and is treated as false"});
@@ -98,7 +98,7 @@ TEST_CASE("keys without a field become properties, unknown ones are listed once"
       "ssl.keyStore.password=secret\njava.security.auth.login.config=/jaas\n"
       "serverCnxnFactory=org.apache.zookeeper.server.NIOServerCnxnFactory");
   CHECK(config.property("snapCount") == "5");
-  CHECK(config.property("myOwnKey") == "y");
+  CHECK(config.property(std::string("myOwnKey")) == "y");
   CHECK(config.property("autopurge.purgeInterval") == "1");
   CHECK(config.property("clientPort") == std::nullopt);
   CHECK(config.unknown_keys == std::vector<std::string>{"another.key", "myOwnKey"});
@@ -110,23 +110,23 @@ TEST_CASE("-D options win over the file and lose the prefix zookeeper.") {
              {"zookeeper.snapCount=6", "jute.maxbuffer=0x200000", "znode.container.checkIntervalMs=10",
               "readonlymode.enabled=true", "zookeeper.skipACL"});
   CHECK(config.property("snapCount") == "6");
-  CHECK(config.number("jute.maxbuffer", 0).value() == 0x200000);
-  CHECK(config.number("znode.container.checkIntervalMs", 0).value() == 10);
-  CHECK(config.flag("readonlymode.enabled", false));
+  CHECK(config.number("jute.maxbuffer").value() == 0x200000);
+  CHECK(config.number("znode.container.checkIntervalMs").value() == 10);
+  CHECK(config.flag("readonlymode.enabled"));
   CHECK(config.property("skipACL") == "");
 }
 
 TEST_CASE("a property that is no number or out of bounds names where it was set") {
   const Config config =
-      parsed("dataDir=/d\nsnapCount=many\nmaxCnxns=-1\nforceSync=TRUE", {"jute.maxbuffer=1M"});
+      parsed("dataDir=/d\nsnapCount=many\nmaxCnxns=-1\ntcpKeepAlive=TRUE", {"jute.maxbuffer=1M"});
   CHECK(config.number("snapCount", 0).fault().message == "zoo.cfg:2: snapCount: 'many' is not a number");
-  CHECK(config.number_in("maxCnxns", 0, 0, 9).fault().message ==
-        "zoo.cfg:3: maxCnxns: -1 is not from 0 to 9");
-  CHECK(config.number("jute.maxbuffer", 0).fault().message ==
+  CHECK(config.number("maxCnxns").fault().message ==
+        "zoo.cfg:3: maxCnxns: -1 is not from 0 to 2147483647");
+  CHECK(config.number("jute.maxbuffer").fault().message ==
         "-D option: jute.maxbuffer: '1M' is not a number");
-  CHECK(config.number("absent", 42).value() == 42);
-  CHECK(config.flag("forceSync", false));
-  CHECK(config.flag("absent", true));
+  CHECK(config.number("paddock.ioThreads", 42).value() == 42);
+  CHECK(config.flag("tcpKeepAlive"));
+  CHECK(config.flag("paddock.followerCommit", true));
 }
 
 TEST_CASE("the whitelist of four-letter words: commas, blanks and the star") {

@@ -63,7 +63,7 @@ TEST_CASE("without flags a lone member listens on localhost and can grow") {
   CHECK(config.has_member_changes());
   CHECK(!config.reconfig_enabled);
   CHECK(config.client_port == -1);
-  CHECK(!config.flag("admin.enableServer", true));
+  CHECK(!config.flag("admin.enableServer"));
   CHECK(config.property("paddock.etcd.listenUrls") == "http://127.0.0.1:2379");
   CHECK(config.property("paddock.etcd.advertiseClientUrl") == "http://localhost:2379");
   CHECK(config.property("paddock.etcd.advertisePeerUrl") == "http://localhost:2380");
@@ -86,7 +86,7 @@ TEST_CASE("Paddock's own variables open its ports and override settings") {
                                      {"PADDOCK_SETTINGS", "paddock.log.level=trace"}});
   CHECK(config.client_port == 2181);
   CHECK(config.client_port_address == "127.0.0.1");
-  CHECK(config.flag("admin.enableServer", false));
+  CHECK(config.property("admin.enableServer") == "true");
   CHECK(config.property("admin.serverAddress") == "::1");
   CHECK(config.property("paddock.log.level") == "trace");
   CHECK_THAT(refusal("", {{"PADDOCK_CLIENT_ADDRESS", "yes"}}), Catch::Contains("PADDOCK_CLIENT_ADDRESS"));
@@ -178,7 +178,7 @@ TEST_CASE("the listen URLs decide what a member with several peer URLs opens") {
   const std::string line =
       "--initial-advertise-peer-urls=http://10.0.0.1:2380,http://192.0.2.1:12380 --listen-peer-urls=";
   const config::Config all = config_of(line + "http://0.0.0.0:2380");
-  CHECK(all.flag("quorumListenOnAllIPs", false));
+  CHECK(all.flag("quorumListenOnAllIPs"));
   CHECK(all.property("paddock.peerListenPort") == "2380");
   const config::Config one = config_of(line + "http://172.17.0.2:2390");
   CHECK(one.property("paddock.peerListenAddress") == "172.17.0.2");
@@ -225,7 +225,7 @@ TEST_CASE("TLS flags protect the client port and both peer ports") {
   CHECK(config.property("paddock.etcd.ssl.keyStore.keyLocation") == "s.key");
   CHECK(config.property("paddock.etcd.ssl.clientAuth") == "need");
   CHECK(config.property("paddock.etcd.certificateUsers") == "false");
-  CHECK(config.flag("sslQuorum", false));
+  CHECK(config.flag("sslQuorum"));
   CHECK(config.property("ssl.quorum.clientAuth") == "need");
   CHECK(config.property("ssl.quorum.trustStore.location") == "peers.crt");
   CHECK(config.property("ssl.quorum.enabledProtocols") == "TLSv1.2");
