@@ -52,11 +52,11 @@ class LongTail(cases.ServerCase):
 
     def test_a_killed_server_and_its_live_copy_replay_in_pieces(self):
         count = 1500
+        data, copy = self.directory / "server" / "data", self.directory / "copy"
+        self.addCleanup(shutil.rmtree, data)  # cleanups run in reverse order, so the server has exited by then
         server = self.make_server(environment=self.environment).start()
         self.hung.touch()
         self.write(server, count)
-        data, copy = Path(server.settings["dataDir"]), self.directory / "copy"
-        self.addCleanup(shutil.rmtree, data)
         shutil.copytree(data, copy, ignore=shutil.ignore_patterns("spare.log"))
         server.kill()
         self.hung.unlink()
