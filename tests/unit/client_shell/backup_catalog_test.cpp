@@ -56,6 +56,24 @@ TEST_CASE("backups are in the recorded order, and otherwise in the order of thei
   CHECK(ordered(stamped({1, 2, 3}), {"b", "c"}, 5) == "abc");
 }
 
+TEST_CASE("a rebuilt ensemble's backups come last, whichever host wrote the recorded order") {
+  Catalog rebuilt = stamped({1, 2, 3, 4, 5, 6});
+  for (size_t i = 3; i < rebuilt.size(); ++i) rebuilt[i].zxid = static_cast<int64_t>(i);
+  CHECK(ordered(rebuilt, {"d", "e", "f"}, 7) == "abcdef");
+  CHECK(ordered(rebuilt, {"d", "e"}, 7) == "abcdef");
+  CHECK(ordered(rebuilt, {"d"}, 7) == "abcdef");
+  CHECK(ordered(rebuilt, {"a", "b", "c"}, 7) == "abcdef");
+  CHECK(ordered(rebuilt, {"a", "b"}, 7) == "abcdef");
+  rebuilt[0].zxid = 1;  // the former ensemble was still empty at its first backup
+  CHECK(ordered(rebuilt, {"d", "e", "f"}, 7) == "abcdef");
+}
+
+TEST_CASE("a wrong clock is no rebuilt ensemble") {
+  CHECK(ordered(stamped({1, 2, -900}), {"a", "b"}, 4) == "abc");
+  CHECK(ordered(stamped({900, 2, 3}), {"a"}, 4) == "abc");
+  CHECK(ordered(stamped({3, 1, 2, 4}), {"b", "c", "d"}, 5) == "abcd");
+}
+
 TEST_CASE("the latest backup that is not after a point is selected") {
   const Catalog catalog = stamped({1, 2, 3});
   CHECK(selected(catalog, {}, 4) == "c");

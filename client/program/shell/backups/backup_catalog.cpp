@@ -18,6 +18,10 @@ bool has_lower_zxid(const CatalogEntry& a, const CatalogEntry& b) {
   return std::tie(a.zxid, a.time_ms) < std::tie(b.zxid, b.time_ms);
 }
 
+bool has_earlier_time(const CatalogEntry& a, const CatalogEntry& b) {
+  return std::tie(a.time_ms, a.zxid) < std::tie(b.time_ms, b.zxid);
+}
+
 // Zxids start again when an ensemble is rebuilt without a restore. One backup with a low zxid and a late time
 // is more likely a wrong clock, so it takes two on each side.
 bool starts_new_cluster(std::span<const CatalogEntry> earlier, std::span<const CatalogEntry> later,
@@ -27,10 +31,8 @@ bool starts_new_cluster(std::span<const CatalogEntry> earlier, std::span<const C
   return later[0].zxid < std::ranges::min_element(earlier, has_lower_zxid)->zxid;
 }
 
-void sort_unrecorded(Catalog& entries, int64_t now_ms) {
-  std::ranges::sort(entries, [](const CatalogEntry& a, const CatalogEntry& b) {
-    return std::tie(a.time_ms, a.zxid) < std::tie(b.time_ms, b.zxid);
-  });
+// Requires: `entries` are sorted by time.
+void sort_unrecorded(std::span<CatalogEntry> entries, int64_t now_ms) {
   auto begin = entries.begin();
   for (auto end = begin; end != entries.end(); ++end) {
     if (!starts_new_cluster({begin, end}, {end, entries.end()}, now_ms)) continue;
@@ -38,6 +40,31 @@ void sort_unrecorded(Catalog& entries, int64_t now_ms) {
     begin = end;
   }
   std::sort(begin, entries.end(), has_lower_zxid);
+}
+
+// A new host starts a new ORDER file, and its copy replaces the former host's in a bucket. The backups that
+// predate all recorded ones therefore come first, even if a former ensemble gave them higher zxids. A single
+// one is more likely a wrong clock. Requires: `unrecorded` is sorted by time.
+size_t count_predecessors(const Catalog& unrecorded, const Catalog& recorded, int64_t now_ms) {
+  const int64_t first_ms = std::ranges::min_element(recorded, has_earlier_time)->time_ms;
+  const auto count =
+      std::ranges::lower_bound(unrecorded, first_ms, {}, &CatalogEntry::time_ms) - unrecorded.begin();
+  return count < 2 || first_ms > now_ms ? 0 : static_cast<size_t>(count);
+}
+
+// Places each backup by its zxid, until the remaining ones belong to a later ensemble.
+// Requires: `unrecorded` is sorted by time.
+void merge_unrecorded(Catalog& catalog, std::span<CatalogEntry> unrecorded, int64_t now_ms) {
+  const int64_t last_ms = std::ranges::max_element(catalog, has_earlier_time)->time_ms;
+  for (; !unrecorded.empty(); unrecorded = unrecorded.subspan(1)) {
+    const CatalogEntry& entry = unrecorded.front();
+    if (entry.time_ms > last_ms && starts_new_cluster(catalog, unrecorded, now_ms)) break;
+    const auto before = std::find_if(catalog.rbegin(), catalog.rend(),
+                                     [&](const CatalogEntry& other) { return has_lower_zxid(other, entry); });
+    catalog.insert(before.base(), entry);
+  }
+  sort_unrecorded(unrecorded, now_ms);
+  catalog.insert(catalog.end(), unrecorded.begin(), unrecorded.end());
 }
 
 // A whole second, as `backup --list` prints it, includes the backups of that second.
@@ -138,14 +165,13 @@ Catalog order_backups(std::vector<CatalogEntry> entries, const std::vector<std::
   Catalog unrecorded;
   for (CatalogEntry& entry : entries)
     (rank_of(entry) == SIZE_MAX ? unrecorded : catalog).push_back(std::move(entry));
-  sort_unrecorded(unrecorded, now_ms);
-  if (catalog.empty()) return unrecorded;
+  std::ranges::sort(unrecorded, has_earlier_time);
+  const size_t count = catalog.empty() ? unrecorded.size() : count_predecessors(unrecorded, catalog, now_ms);
+  const auto predecessors = std::span(unrecorded).first(count);
+  sort_unrecorded(predecessors, now_ms);
   std::ranges::stable_sort(catalog, {}, rank_of);
-  for (CatalogEntry& entry : unrecorded) {
-    const auto before = std::find_if(catalog.rbegin(), catalog.rend(),
-                                     [&](const CatalogEntry& other) { return has_lower_zxid(other, entry); });
-    catalog.insert(before.base(), std::move(entry));
-  }
+  if (!catalog.empty()) merge_unrecorded(catalog, std::span(unrecorded).subspan(count), now_ms);
+  catalog.insert(catalog.begin(), predecessors.begin(), predecessors.end());
   return catalog;
 }
 

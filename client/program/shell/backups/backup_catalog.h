@@ -2,7 +2,7 @@
 // have expired. Pure: the time is a parameter.
 //
 // Invariants
-// 1. The order is the order in which the backups were taken. No clock decides it.
+// 1. The order is the order in which the backups were taken. No single time stamp decides it.
 // 2. A restore never selects a pre-restore backup unless --at identifies exactly that backup. So a restore
 //    does not change what the same command selects next time.
 // 3. A backup whose time stamp contradicts the order expires no earlier than the next plausible one.
@@ -26,7 +26,8 @@ struct CatalogEntry {
 };
 using Catalog = std::vector<CatalogEntry>;  // the oldest backup first
 
-// `recorded` lists names in the order in which the backups were taken. Other backups are placed by zxid.
+// `recorded` lists names in the order in which the backups were taken. Other backups are placed by zxid,
+// and by time where zxids started again in a rebuilt ensemble.
 Catalog order_backups(std::vector<CatalogEntry> entries, const std::vector<std::string>& recorded,
                       int64_t now_ms);
 
