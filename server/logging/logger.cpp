@@ -6,11 +6,13 @@
 #include <spdlog/async.h>
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <condition_variable>
+#include <cstdlib>
 #include <cstring>
 #include <deque>
 #include <mutex>
@@ -62,14 +64,32 @@ void remember(Event event) {
   recent().events.push_back(std::move(event));
 }
 
+// systemd names the journal's stream in JOURNAL_STREAM, as DEVICE:INODE. A program behind a pipe inherits the
+// variable too, so the descriptor must match.
+bool is_journal(int descriptor) {
+  const char* const stream = std::getenv("JOURNAL_STREAM");
+  struct stat status {};
+  return stream != nullptr && ::fstat(descriptor, &status) == 0 &&
+         fmt::format("{}:{}", status.st_dev, status.st_ino) == stream;
+}
+
+// The journal takes a line's priority from this prefix, and removes it. See sd-daemon(3).
+std::string_view journal_prefix(spdlog::level::level_enum level) {
+  if (level >= spdlog::level::critical) return "<2>";
+  if (level == spdlog::level::err) return "<3>";
+  if (level == spdlog::level::warn) return "<4>";
+  return level == spdlog::level::info ? "<6>" : "<7>";
+}
+
 // Only the log thread writes, so no lock of the sink's is needed around write().
 class DescriptorSink : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
  public:
-  explicit DescriptorSink(int descriptor) : descriptor_(descriptor) {}
+  explicit DescriptorSink(int descriptor) : descriptor_(descriptor), is_journal_(is_journal(descriptor)) {}
 
  protected:
   void sink_it_(const spdlog::details::log_msg& message) override {
     spdlog::memory_buf_t line;
+    if (is_journal_) line.append(journal_prefix(message.level));
     formatter_->format(message, line);
     std::string_view rest(line.data(), line.size());
     while (!rest.empty()) {
@@ -87,6 +107,7 @@ class DescriptorSink : public spdlog::sinks::base_sink<spdlog::details::null_mut
 
  private:
   const int descriptor_;
+  const bool is_journal_;
 };
 
 }  // namespace
@@ -126,7 +147,13 @@ void print_to_terminal(std::string_view text) {
   if (stderr_is_the_log) return;
   pollfd terminal{STDERR_FILENO, POLLOUT, 0};
   if (poll(&terminal, 1, 0) != 1 || (terminal.revents & POLLOUT) == 0) return;
-  const std::string line = fmt::format("paddockd: {}\n", text);
+  const std::string_view prefix = is_journal(STDERR_FILENO) ? journal_prefix(spdlog::level::err) : "";
+  std::string line = fmt::format("{}paddockd: ", prefix);
+  for (const char letter : text) {
+    line += letter;
+    if (letter == '\n') line += prefix;
+  }
+  line += '\n';
   // A pipe that is ready takes PIPE_BUF bytes without waiting.
   [[maybe_unused]] const ssize_t ignored =
       ::write(STDERR_FILENO, line.data(), std::min<size_t>(line.size(), 4096));
