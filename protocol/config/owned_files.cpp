@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <climits>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <functional>
@@ -287,6 +288,13 @@ void chown_tree(const std::string& path, uid_t user, gid_t group) {
 }
 
 std::string error_text(int error_number) {
+  // systemd sets INVOCATION_ID for every service. ProtectHome= and ProtectSystem= mount directories
+  // read-only.
+  if (error_number == EROFS && std::getenv("INVOCATION_ID") != nullptr) {
+    return std::string(std::strerror(EROFS)) +
+           " (if the systemd unit protects the directory, add a ReadWritePaths= line for it with `systemctl "
+           "edit`)";
+  }
   if (error_number != ELOOP || !is_active) return std::strerror(error_number);
   return "root follows no symbolic link inside another user's directory, and '" + refused_link +
          "' is one. Put its target in its place, or run this command as the directory's owner";
