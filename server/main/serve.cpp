@@ -24,6 +24,7 @@
 #include "server/etcd_entry/start/etcd_membership.h"
 #include "server/logging/logger.h"
 #include "server/main/commands/dev_command.h"
+#include "server/main/ensemble/directory_watch.h"
 #include "server/main/ensemble/empty_member_watch.h"
 #include "server/main/ensemble/recovery_watch.h"
 #include "server/main/history_files.h"
@@ -40,6 +41,7 @@
 #include "server/startup/recorded_id.h"
 #include "server/startup/start_checks.h"
 #include "server/startup/stored_members.h"
+#include "server/store/directory/place_file.h"
 #include "server/store/directory/plan.h"
 #include "server/system/clock.h"
 #include "server/system/image.h"
@@ -173,6 +175,11 @@ struct Origin {
   bool has_leader_offer = false;  // the last run has waited for a missing disk, and stopped for that offer
   bool is_dev = false;
   bool has_etcd_flags = etcd_member.has_value();
+  bool has_changed_directory = false;  // the last run has stopped for that reason
+  // Where the last run with intact data has recorded its votes and acknowledgements. Empty: there was none.
+  DirectoryLocations acknowledged_in{};
+
+  bool starts_again() const { return has_leader_offer || has_changed_directory; }
 };
 
 // Exits if the start is bound to fail. Nothing on disk has changed at that point.
@@ -251,11 +258,26 @@ struct Run {
   // open_store() sets these. The replica takes `state` and `recovered`.
   std::unique_ptr<znode::State> state{};
   store::Recovered recovered{};
+  DirectoryLocations locations{};
   DiskWait disk_wait{};
   bool awaits_disk = false;  // `store` is the placeholder of `disk_wait`
   std::unique_ptr<store::Store> store{};
   StartRecord start{};
 };
+
+std::vector<std::string> data_directories(const Settings& settings) {
+  return {settings.replica.data_dir, settings.replica.log_dir};
+}
+
+// What this process has acknowledged lies in hidden files. Data in the directories that replace them may be
+// older, so it counts as a copy. If they are empty on every voter, no empty cluster may start.
+Status distrust_other_directories(Run& run) {
+  if (run.origin.acknowledged_in.empty() || run.origin.acknowledged_in == run.locations) return ok_status();
+  run.recovered.has_seen_data = true;
+  if (run.recovered.epochs.current == 0) return ok_status();
+  run.recovered.copied = true;
+  return store::note_copy(store::posix_env(), run.settings.store.dirs().store().data);
+}
 
 // Exits if the data directory is unusable.
 void open_store(Run& run) {
@@ -278,6 +300,9 @@ void open_store(Run& run) {
   store_options.retention_clock = [] { return std::chrono::steady_clock::now(); };
   store_options.epoch_start = recovery::epoch_start_of;
   store_options.replaces_missing_disk = std::exchange(origin.has_leader_offer, false);
+  origin.has_changed_directory = false;
+  // Both before and after: a mount during the recovery is a change, and a directory that it creates is none.
+  run.locations = locate_directories(data_directories(settings));
   auto store = store::Store::open(run.watchdog.env(), store_options, state, recovered, events);
   const bool awaits_disk = !store && store::is_missing_disk(store.fault());
   if (awaits_disk) {
@@ -287,11 +312,13 @@ void open_store(Run& run) {
     });
   }
   if (!store) refuse(kBadDataDirectory, store.fault(), audit);
+  if (!awaits_disk) run.locations.merge(locate_directories(data_directories(settings)));
   if (origin.config.flag("paddock.etcd.memberChanges")) {
     if (auto alone = expect_no_later_members(settings, state, recovered); !alone)
       refuse(kBadDataDirectory, alone.fault(), audit);
   }
   if (settings.quorum && !awaits_disk) {
+    if (auto noted = distrust_other_directories(run); !noted) refuse(kBadDataDirectory, noted.fault(), audit);
     const Status recorded = record_server_id(settings.store.data_dir, settings.server_id);
     if (!recorded) refuse(kBadDataDirectory, recorded.fault(), audit);
     const auto directory = establish_directory_id(settings.store.data_dir);
@@ -337,7 +364,7 @@ void open_store(Run& run) {
                ignored_members(settings, state, recovered)};
 }
 
-// Returns the forced recovery for which the server has stopped. Null: a shutdown, or `origin.has_leader_offer`.
+// Returns the forced recovery for which the server has stopped. Null: a shutdown, or `origin.starts_again()`.
 std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   boost::asio::io_context& io = run.io;
   Settings& settings = run.settings;
@@ -371,6 +398,15 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   run.ports.release();
   auto started = loop.start();
   RecoveryWatch recovery_watch(io, origin.command_line, settings, replica);
+  std::optional<DirectoryWatch> directory_watch;
+  if (settings.quorum) {
+    directory_watch.emplace(io, data_directories(settings), run.locations, [&run] {
+      run.store->abandon();
+      run.origin.has_changed_directory = !run.is_stopping;
+      run.io.stop();
+    });
+    if (started && !directory_watch->is_watching()) started = make_fault("cannot start a thread; raise the limit on tasks");
+  }
   // Not before: until here a signal ends the process at once, whatever the start waits for.
   boost::asio::signal_set signals(io, SIGTERM, SIGINT);
   signals.async_wait([&](const boost::system::error_code& error, int) {
@@ -411,7 +447,9 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   net::run_polling(io, std::chrono::microseconds(settings.idle_poll_us));
 
   recovery_watch.close();
-  const bool starts_again = recovery_watch.accepted() || origin.has_leader_offer;
+  const bool starts_again = recovery_watch.accepted() || origin.starts_again();
+  if (replica.engine().status().log_summary().promises == zab::LogSummary::Promises::kept)
+    origin.acknowledged_in = run.locations;
   if (starts_again) {
     // Signals act as during a start. Asio would leave their default actions, which process 1 does not have.
     signals.clear();
@@ -498,10 +536,11 @@ int start_server(const config::CommandLine& command_line, const EtcdStart& etcd,
       settings = accepted->settings;
       origin.config = accepted->config;
       origin.is_new_etcd_member = false;
-    } else if (!origin.has_leader_offer) {
+      origin.acknowledged_in.clear();
+    } else if (!origin.starts_again()) {
       return kFinished;
     } else if (const auto next = config::load_config(command_line); next) {
-      // The wait may have included a reload or a reconfiguration.
+      // The last run may have included a reload or a reconfiguration.
       if (auto reloaded = settings_of(*next)) {
         settings = std::move(reloaded);
         origin.config = *next;

@@ -85,12 +85,16 @@ void add_start(const WaitState& state, Sentences& text) {
   if (!state.missing.empty()) text.push_back("Start or reconnect " + list_of(state.missing));
 }
 
+constexpr std::string_view kUnmountAdvice =
+    "If a later mount hides a server's data, stop that server, unmount the volume, and start it again";
+
 void add_mount(const WaitState& state, Sentences& text) {
   const std::set<ServerId> replaced = reachable_where(
       state, [](ServerId, const KnownServer& server) { return server.is_voter && !is_original(server.log); });
   if (replaced.empty()) return;
   text.push_back(fmt::format("If {}, mount it and restart that server",
                              clause(replaced, "still has its original disk", "still have an original disk")));
+  text.emplace_back(kUnmountAdvice);
 }
 
 void add_quarantined(const WaitState& state, Sentences& text) {
@@ -153,6 +157,7 @@ Sentences explain_first_start(const WaitState& state) {
                                       list_of(awaited))};
   add_start(state, text);
   text.emplace_back("If this server has held data, mount its disk and restart it");
+  if (state.reachable.at(state.self).log.state == DataState::damaged) text.emplace_back(kUnmountAdvice);
   add_quarantined(state, text);
   const auto is_damaged = [](ServerId, const KnownServer& server) {
     return server.is_voter && server.log.state == DataState::damaged;

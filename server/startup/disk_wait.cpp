@@ -25,7 +25,8 @@ Result<std::unique_ptr<store::Store>> DiskWait::open_placeholder(
       "disk_missing",
       {{"reason", reason.message},
        {"consequence",
-        "this server does not vote, and has changed no file. Mount the disk and restart it. If the disk is "
+        "this server does not vote, and has changed no file. Mount the disk, or unmount a volume that hides "
+        "it. If the disk is "
         "mounted or lost, start the other servers: when a leader offers its data, this server quarantines "
         "its files and copies that data"}});
   return store;

@@ -101,6 +101,9 @@ class Store {
                                              Recovered& recovered, StoreEvents events);
   // Finishes the submitted work, flushes the checkpoint and joins the threads.
   ~Store();
+  // Ends all writing as a crash would, because the paths now lead to other directories. No later work
+  // completes, and no failure is reported.
+  void abandon();
 
   // Passes the records of Recovered::unloaded, if there are any, to `take` in pieces. `take` may call
   // checkpoint(). Requires: it is called once, before submit().

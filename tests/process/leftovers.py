@@ -142,7 +142,7 @@ class Unmounted(LeftoverCase):
         before = [self.files_of(member) for member in ensemble]
         ensemble.start(wait=False)
         for member in ensemble:
-            member.wait_logged("event=disk_missing .*Mount the disk and restart it")
+            member.wait_logged("event=disk_missing .*Mount the disk")
             member.wait_logged("event=awaits_servers .*mount its disk and restart it", 60)
         servers = ",".join(f"{host}:{port}" for host, port in ensemble.addresses)
         self.assertIn("mount its disk", self.paddock("-s", servers, "-o", "json", "health", code=1))

@@ -1,0 +1,136 @@
+#!/usr/bin/python3
+"""Volumes that are mounted under running members, and a directory that a service's sandbox protects.
+
+  mounts.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
+
+It runs in namespaces of its own, so it needs no rights.
+"""
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from harness.wire import Session, set_body
+from leftovers import VALUE, LeftoverCase
+from partition import enter_namespaces
+
+
+class MountedOver(LeftoverCase):
+    def mount(self, volume, directory):
+        volume.mkdir(exist_ok=True)
+        subprocess.run(["mount", "--bind", volume, directory], check=True)
+
+    def unmount(self, directory):
+        subprocess.run(["umount", directory], check=True)
+
+    def fill_segments(self, member):
+        session = Session(member.address, 40_000)
+        self.addCleanup(session.close)
+        for _ in range(30):
+            self.assertEqual(session.call("setData", set_body("/first", VALUE))[1], 0)
+
+    def await_restart(self, member):
+        member.wait_logged("(?s)event=directory_changed .*event=listening ", 60)
+
+    def await_advice(self, ensemble, advice):
+        servers = ",".join(f"{host}:{port}" for host, port in ensemble.addresses)
+        for member in ensemble:
+            member.wait_logged(f"event=awaits_servers .*{advice}", 60)
+        self.assertIn(advice, self.paddock("-s", servers, "-o", "json", "health", code=1))
+
+    def test_log_disks_that_are_mounted_late_one_by_one_stop_nobody(self):
+        ensemble = self.start(3, has_log_dir=True)
+        for member in ensemble:
+            log, volume = member.settings["dataLogDir"], member.directory / "volume"
+            member.terminate()
+            log.rename(volume)
+            log.mkdir()
+            ensemble.start(member.number)
+            self.mount(volume, log)
+            self.await_restart(member)
+            ensemble.wait_serving()
+        ensemble.wait_leader()
+        self.fill_segments(ensemble[1])
+        self.assert_all_hold(ensemble, {"first"})
+        self.assertTrue(all(member.is_running for member in ensemble))
+
+    def test_members_that_await_their_disks_serve_once_those_are_mounted(self):
+        ensemble = self.start(3, has_log_dir=True)
+        ensemble.stop()
+        for member in ensemble:  # the log's directory appears only with its volume
+            member.settings["dataLogDir"] = member.directory / "mount" / "log"
+            for name in ("mount", "volume"):
+                (member.directory / name).mkdir()
+            (member.directory / "log").rename(member.directory / "volume" / "log")
+        ensemble.start(wait=False)
+        for member in ensemble:
+            member.wait_logged("(?s)event=disk_missing .*event=listening ")
+        for member in ensemble:
+            self.mount(member.directory / "volume", member.directory / "mount")
+        self.assert_all_hold(ensemble, {"first"})
+
+    def check_empty_volumes_on_all(self, key):
+        ensemble = self.start(3, has_log_dir=key == "dataLogDir")
+        for member in ensemble:  # so that none can copy the data from another
+            member.pause()
+        for member in ensemble:
+            self.mount(member.directory / "volume", member.settings[key])
+        for member in ensemble:
+            member.resume()
+            self.await_restart(member)
+        self.await_advice(ensemble, "unmount the volume")
+        self.assertEqual([member.mode() for member in ensemble], [None] * 3)
+        ensemble.stop()
+        for member in ensemble:
+            self.unmount(member.settings[key])
+        ensemble.start(1, 2)  # the mounts have not cost the original disks their votes
+        self.assert_all_hold(ensemble.start(), {"first"})
+
+    def test_empty_volumes_over_all_logs_can_be_unmounted(self):
+        self.check_empty_volumes_on_all("dataLogDir")
+
+    def test_empty_volumes_over_all_data_start_no_empty_cluster(self):
+        self.check_empty_volumes_on_all("dataDir")
+
+    def test_a_member_does_not_vote_with_an_older_log_that_a_mount_reveals(self):
+        ensemble = self.start(3, has_log_dir=True)
+        member = ensemble[3]
+        member.terminate()
+        shutil.copytree(member.settings["dataLogDir"], member.directory / "volume")
+        ensemble.start(3)
+        ensemble.kill(2)
+        ensemble.wait_leader([1, 3])
+        self.write(ensemble[1], "acknowledged")
+        ensemble.kill(1)
+        self.mount(member.directory / "volume", member.settings["dataLogDir"])
+        self.await_restart(member)
+        ensemble.start(2, wait=False)
+        ensemble[2].wait_logged("event=awaits_servers .*server 3", 60)
+        self.assertEqual([ensemble[2].mode(), member.mode()], [None, None])
+        ensemble.start(1)
+        self.assert_all_hold(ensemble, {"first", "acknowledged"})
+
+
+class Sandbox(cases.ServerCase):
+    def test_a_service_is_told_how_to_make_its_directories_writable(self):
+        for key in ("dataDir", "dataLogDir", "paddock.log.file"):
+            with self.subTest(key):
+                home = self.directory / key
+                home.mkdir()
+                subprocess.run(["mount", "--bind", "-o", "ro", home, home], check=True)
+                server = self.make_server({key: home / "log" if key == "paddock.log.file" else home},
+                                          environment={**os.environ, "INVOCATION_ID": "1f"})
+                server.log_path.unlink(missing_ok=True)
+                self.assertNotEqual(server.start(wait=False).wait(60), 0)
+                self.assertRegex(server.log_tail(), "Read-only file system .*ReadWritePaths=")
+                subprocess.run(["umount", home], check=True)
+                server.start().terminate()
+                shutil.rmtree(server.directory / "data", ignore_errors=True)
+
+
+if __name__ == "__main__":
+    enter_namespaces()
+    cases.main()
