@@ -1,5 +1,6 @@
 # Alerts for Prometheus, on servers of Paddock and of Apache ZooKeeper (docs/monitoring.md). The servers of one
-# ensemble are scraped as one job.
+# ensemble are scraped as one job. Each `runbook` is a section of the manual, which the package installs in
+# /usr/share/doc/paddock.
 #   prometheus.yml:  rule_files: [alerts.yml]
 groups:
   - name: paddock
@@ -15,6 +16,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no leader: no client can write"
           description: Start the servers that are down until a quorum runs. If a quorum runs, see /readyz of each server.
+          runbook: docs/troubleshooting.md#the-cluster-is-down-no-quorum-or-no-leader
 
       # A target that service discovery has removed has no `up`, and a replaced pod has a new `instance`. So the
       # last clause compares the number of targets with the number of voters.
@@ -28,6 +30,7 @@ groups:
         annotations:
           summary: "{{ or $labels.instance \"A server\" }} of {{ $labels.job }} is down, or is not part of the quorum"
           description: Start it, or check its log and /readyz, before another server fails.
+          runbook: docs/troubleshooting.md#a-server-does-not-join
 
       # The finding needs the other server's report, which Apache ZooKeeper neither sends nor relays. The metric
       # does not, but it is also 1 for a server that is down.
@@ -41,6 +44,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} cannot reach another voter: the next election may fail"
           description: Run `paddock health --verbose`, which gives the address and the cause. Stop no voter until the link works.
+          runbook: docs/troubleshooting.md#a-voter-cannot-reach-another
 
       # The findings two_leaders and standalone. No server sees them, because these servers are not connected.
       - alert: ZooKeeperEnsembleSplit
@@ -50,6 +54,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} servers that lead or run standalone"
           description: Its servers do not form one ensemble. Compare their zoo.cfg, or scrape each ensemble as its own job.
+          runbook: docs/troubleshooting.md#a-server-does-not-join
 
       # The finding lagging, as the leader sees it.
       - alert: ZooKeeperReplicaLags
@@ -59,6 +64,7 @@ groups:
         annotations:
           summary: "Server {{ $labels.peer }} of {{ $labels.job }} is {{ $value | humanize }} transactions behind"
           description: Check its disk, its CPU and its network.
+          runbook: docs/troubleshooting.md#a-server-lags
 
       # The finding max_buffer_differs. Only Paddock's servers have paddock_serving.
       - alert: ZooKeeperMaxBufferDiffers
@@ -68,6 +74,7 @@ groups:
         annotations:
           summary: "One large write can stop the Apache ZooKeeper servers of {{ $labels.job }}"
           description: They ignore jute.maxbuffer in zoo.cfg. Start all servers with -Djute.maxbuffer, or remove the setting.
+          runbook: docs/troubleshooting.md#a-server-does-not-join
 
       - alert: ZooKeeperElectsOften
         expr: max by (job) (increase(election_time_count[1h])) > 3
@@ -75,6 +82,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has elected a leader {{ $value | humanize }} times in an hour"
           description: Clients wait during each election. Look for packet loss, and for servers that pause for seconds.
+          runbook: docs/troubleshooting.md#elections-are-frequent
 
       - alert: ZooKeeperSlowWrites
         expr: rate(updatelatency_sum[5m]) / rate(updatelatency_count[5m]) > 500
@@ -83,6 +91,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} takes {{ $value | humanize }} ms to write"
           description: The dashboard's row "Which part is slow" tells whether it is the disk, another server, or too many writes.
+          runbook: docs/monitoring.md#find-the-source-of-load
 
       - alert: ZooKeeperRefusesClients
         expr: |
@@ -94,6 +103,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} rejects clients{{ with $labels.reason }}: {{ . }}{{ end }}"
           description: Its log names the clients and the reason.
+          runbook: docs/log-events.md#rejected-clients
 
       - alert: ZooKeeperFewDescriptors
         expr: open_file_descriptor_count / max_file_descriptor_count > 0.9
@@ -102,6 +112,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has used {{ $value | humanizePercentage }} of its file descriptors"
           description: Raise the limit (LimitNOFILE, ulimit -n), or find the program that opens so many connections.
+          runbook: docs/log-events.md#rejected-clients
 
       # The last term is for servers of release 0.2.0 and earlier, which report no warning level.
       - alert: ZooKeeperDiskFills
@@ -113,6 +124,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has {{ $value | humanizePercentage }} left for its {{ $labels.directory }}"
           description: Free space or enlarge the disk. Writes that add data fail at the reserve, and the server exits when the disk is full.
+          runbook: docs/troubleshooting.md#the-disk-is-full
 
       - alert: ZooKeeperLeaderNotPreferred
         expr: paddock_priority_transfer_overdue == 1
@@ -121,6 +133,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} leads although another voter has a higher priority"
           description: Run `paddock health` for the reason.
+          runbook: docs/members.md#when-the-leadership-moves
 
       - alert: ZooKeeperDiskHangs
         expr: paddock_disk_hung == 1
@@ -128,6 +141,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has a hung disk"
           description: Check the device and the kernel's log. Stop no other voter until the disk works or this server is replaced.
+          runbook: docs/troubleshooting.md#a-disk-hangs
 
       - alert: ZooKeeperStorageCorrupt
         expr: paddock_storage_corrupt == 1
@@ -136,6 +150,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has a corrupt file that it has not repaired"
           description: Do not restart the server. `paddock events` gives the reason, such as a full disk.
+          runbook: docs/troubleshooting.md#repair-of-a-running-server
 
       - alert: ZooKeeperStorageRepaired
         expr: time() - (paddock_last_storage_repair_timestamp_seconds > 0) < 86400
@@ -143,6 +158,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has repaired a corrupt file"
           description: Check the device and the kernel's log, and replace the disk.
+          runbook: docs/troubleshooting.md#data-corruption
 
       - alert: ZooKeeperScrubOld
         expr: time() - (paddock_last_scrub_timestamp_seconds > 0 or process_start_time_seconds) > (paddock_scrub_interval_seconds > 0) + 86400
@@ -151,6 +167,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has a scrub that is more than a day overdue"
           description: Check `paddock scrub --status`, and raise paddock.scrub.bytesPerSecond if the scrub is too slow.
+          runbook: docs/troubleshooting.md#scrub
 
       - alert: ZooKeeperMemoryFull
         expr: paddock_memory_full == 1
@@ -158,6 +175,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has reached its memory limit: writes that add data fail"
           description: Delete nodes, delete and compact etcd keys, or raise the container's limit and paddock.maxMemoryMiB.
+          runbook: docs/troubleshooting.md#memory-use-is-high
 
       - alert: ZooKeeperDiskReserveReached
         expr: max by (job) (paddock_disk_full) == 1
@@ -165,6 +183,7 @@ groups:
         annotations:
           summary: "The disks of {{ $labels.job }} are nearly full: writes that add data fail"
           description: Delete nodes, delete and compact etcd keys, or enlarge the disks.
+          runbook: docs/troubleshooting.md#the-disk-is-full
 
       - alert: ZooKeeperStateCorrupt
         expr: paddock_state_corrupt == 1
@@ -173,6 +192,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} cannot repair its data in memory"
           description: Start all voters. If the alert stays, restore a backup.
+          runbook: docs/troubleshooting.md#memory-corruption
 
       - alert: ZooKeeperStateFault
         expr: sum without (kind) (paddock_state_faults_total) > 0
@@ -180,6 +200,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has found that its data was wrong"
           description: Run paddock health. Unless the server only differed from the quorum, test the memory of the machine.
+          runbook: docs/troubleshooting.md#memory-corruption
 
       - alert: ZooKeeperReplicasDiffer
         expr: paddock_state_differs == 1
@@ -188,6 +209,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has other data than another server"
           description: Run paddock health, which names the servers and the remedy.
+          runbook: docs/troubleshooting.md#replicas-that-differ
 
       # Once the server's own certificate has expired, ZooKeeperHealthCritical takes over.
       - alert: ZooKeeperCertificateEnds
@@ -198,6 +220,7 @@ groups:
         annotations:
           summary: "{{ $labels.subject }} expires in {{ $value | humanize }} days ({{ $labels.instance }}, {{ $labels.store }})"
           description: Replace the file with the renewed certificate. The server loads it without a restart.
+          runbook: docs/tls.md#renew-certificates
 
       # Any server may provide the backup, and that server may be down or replaced. An ensemble that has never had
       # a backup reports 0, and does not fire.
@@ -207,6 +230,7 @@ groups:
         annotations:
           summary: "The last complete backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old"
           description: Check the log of the job that runs `paddock backup`, and the free space of its directory.
+          runbook: docs/backup.md#schedule-backups
 
       # A znode has used three quarters of its numbers.
       - alert: ZooKeeperSequenceCounterHigh
@@ -216,6 +240,7 @@ groups:
         annotations:
           summary: "A znode of {{ $labels.job }} is running out of sequence numbers"
           description: Run `paddock health`, which names the node.
+          runbook: docs/limits.md#sequence-numbers
 
       # Only servers with paddock.keeperExtensions have this metric.
       - alert: KeeperWritesUnavailable
@@ -225,6 +250,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} offers ClickHouse only the read extensions"
           description: Its leader is Apache ZooKeeper or an older Paddock. Upgrade every voter.
+          runbook: docs/compatibility.md#mixed-ensembles
 
   # Only servers with an etcd port or a discovery port have these metrics.
   - name: paddock-etcd-and-discovery
@@ -236,6 +262,7 @@ groups:
         annotations:
           summary: "The etcd keyspace of {{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota"
           description: Compact the keyspace, or raise paddock.etcd.quotaBytes.
+          runbook: docs/etcd.md#sizing-and-compaction
 
       - alert: EtcdKeyspaceFull
         expr: max by (job) (paddock_etcd_nospace) == 1
@@ -243,6 +270,7 @@ groups:
         annotations:
           summary: "The etcd keyspace of {{ $labels.job }} is full: puts and lease grants fail"
           description: paddock health shows the cause. Compact the keyspace, or raise the quota or the memory limit.
+          runbook: docs/etcd.md#when-the-keyspace-is-full
 
       - alert: EtcdUnavailable
         expr: paddock_etcd_unavailable == 1
@@ -251,6 +279,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} refuses etcd requests"
           description: paddock health shows the cause, such as the alarm CORRUPT or a leader without the etcd API.
+          runbook: docs/etcd.md#when-the-etcd-api-is-unavailable
 
       - alert: EtcdSlowCalls
         expr: histogram_quantile(0.99, rate(paddock_request_ms_bucket{operation=~"etcd_.*"}[5m])) > 500
@@ -259,6 +288,7 @@ groups:
         annotations:
           summary: "1% of the {{ $labels.operation }} calls on {{ $labels.instance }} of {{ $labels.job }} take over 500 ms"
           description: The console and paddock top show the slow requests and their clients.
+          runbook: docs/monitoring.md#find-the-source-of-load
 
       - alert: EtcdSlowWatchers
         expr: paddock_etcd_slow_watchers > 0
@@ -267,6 +297,7 @@ groups:
         annotations:
           summary: "{{ $value }} etcd watchers on {{ $labels.instance }} of {{ $labels.job }} do not keep up"
           description: Find the client that reads too slowly. A compaction will cancel its watchers.
+          runbook: docs/etcd.md#slow-watchers-and-leaked-leases
 
       - alert: EtcdManyLeases
         expr: max by (job) (paddock_etcd_leases) > 100000
@@ -275,6 +306,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has {{ $value | humanize }} etcd leases"
           description: A client may grant leases that it never revokes. Look at some with etcdctl lease list.
+          runbook: docs/etcd.md#slow-watchers-and-leaked-leases
 
       - alert: EtcdMemberNotJoined
         expr: max by (job) (paddock_etcd_joining_members) > 0
@@ -283,6 +315,7 @@ groups:
         annotations:
           summary: "A member that was added to {{ $labels.job }} still has no vote"
           description: Find it with etcdctl member list. Start it, promote it or remove it.
+          runbook: docs/etcd.md#change-the-members
 
       - alert: DiscoveryDataOld
         expr: paddock_discovery_age_ms / 1000 > 60
@@ -291,6 +324,7 @@ groups:
         annotations:
           summary: "Service discovery on {{ $labels.instance }} of {{ $labels.job }} has data that is {{ $value | humanizeDuration }} old"
           description: It has no quorum, and may return removed instances. Reconnect it, or set paddock.discovery.maxStaleMs.
+          runbook: docs/discovery.md#server-failures
 
       - alert: DiscoveryRejectsQueries
         expr: rate(paddock_discovery_refused_queries_total[10m]) > 0.05
@@ -299,6 +333,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} rejects blocking queries for service discovery"
           description: Too many queries wait on this server. Spread the clients over all servers.
+          runbook: docs/discovery.md#blocking-queries
 
       - alert: DiscoverySkipsInstances
         expr: max by (job) (paddock_discovery_skipped_instances) > 0
@@ -307,6 +342,7 @@ groups:
         annotations:
           summary: "Service discovery of {{ $labels.job }} skips {{ $value }} znodes that are not valid instances"
           description: Clients cannot find these instances. Correct the program that registers them.
+          runbook: docs/discovery.md#how-instances-are-stored
 
   # Every other warning and critical finding of `paddock health`. The first clause of each rule leaves out the
   # findings that have an alert above. The other clauses add those for which that alert covers only some causes.
@@ -326,6 +362,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has the critical finding {{ $labels.finding }}"
           description: Run `paddock health --verbose`, which gives the cause and the remedy.
+          runbook: docs/monitoring.md#findings
 
       # A certificate gets another hour, because tools such as cert-manager renew it just when health begins to warn.
       - alert: ZooKeeperHealthWarning
@@ -345,3 +382,4 @@ groups:
         annotations:
           summary: "{{ or $labels.instance \"A server\" }} of {{ $labels.job }} has the finding {{ $labels.finding }}"
           description: Run `paddock health --verbose`, which gives the cause and the remedy.
+          runbook: docs/monitoring.md#findings

@@ -31,6 +31,7 @@ tests:
             exp_annotations:
               summary: p1 of paddock is down, or is not part of the quorum
               description: Start it, or check its log and /readyz, before another server fails.
+              runbook: docs/troubleshooting.md#a-server-does-not-join
       - eval_time: 22m
         alertname: ZooKeeperUnavailable
         exp_alerts:
@@ -38,6 +39,7 @@ tests:
             exp_annotations:
               summary: "paddock has no leader: no client can write"
               description: Start the servers that are down until a quorum runs. If a quorum runs, see /readyz of each server.
+              runbook: docs/troubleshooting.md#the-cluster-is-down-no-quorum-or-no-leader
 
   - name: servers of Apache ZooKeeper that look for a leader tell neither uptime nor the size of the quorum
     interval: 1m
@@ -63,6 +65,7 @@ tests:
             exp_annotations:
               summary: "apache has no leader: no client can write"
               description: Start the servers that are down until a quorum runs. If a quorum runs, see /readyz of each server.
+              runbook: docs/troubleshooting.md#the-cluster-is-down-no-quorum-or-no-leader
       - eval_time: 20m
         alertname: ZooKeeperServerMissing
         exp_alerts:
@@ -70,8 +73,9 @@ tests:
             exp_annotations:
               summary: a1 of apache is down, or is not part of the quorum
               description: &missing Start it, or check its log and /readyz, before another server fails.
+              runbook: docs/troubleshooting.md#a-server-does-not-join
           - exp_labels: {severity: warning, job: apache, instance: a2}
-            exp_annotations: {summary: "a2 of apache is down, or is not part of the quorum", description: *missing}
+            exp_annotations: {summary: "a2 of apache is down, or is not part of the quorum", description: *missing, runbook: "docs/troubleshooting.md#a-server-does-not-join"}
 
   - name: service discovery removes one target of a job, and all targets of another
     interval: 1m
@@ -100,7 +104,7 @@ tests:
         alertname: ZooKeeperServerMissing
         exp_alerts:
           - exp_labels: {severity: warning, job: one}
-            exp_annotations: {summary: "A server of one is down, or is not part of the quorum", description: *missing}
+            exp_annotations: {summary: "A server of one is down, or is not part of the quorum", description: *missing, runbook: "docs/troubleshooting.md#a-server-does-not-join"}
       - eval_time: 20m
         alertname: ZooKeeperUnavailable
         exp_alerts:
@@ -108,6 +112,7 @@ tests:
             exp_annotations:
               summary: "all has no leader: no client can write"
               description: Start the servers that are down until a quorum runs. If a quorum runs, see /readyz of each server.
+              runbook: docs/troubleshooting.md#the-cluster-is-down-no-quorum-or-no-leader
 
   - name: a pod that returns with a new address, and a server that a reconfiguration removes, are not missing
     interval: 1m
@@ -164,6 +169,7 @@ tests:
             exp_annotations:
               summary: apache has elected a leader 60 times in an hour
               description: Clients wait during each election. Look for packet loss, and for servers that pause for seconds.
+              runbook: docs/troubleshooting.md#elections-are-frequent
       - eval_time: 80m
         alertname: ZooKeeperSlowWrites
         exp_alerts:
@@ -171,6 +177,7 @@ tests:
             exp_annotations:
               summary: p1 of paddock takes 600 ms to write
               description: The dashboard's row "Which part is slow" tells whether it is the disk, another server, or too many writes.
+              runbook: docs/monitoring.md#find-the-source-of-load
       - eval_time: 80m
         alertname: ZooKeeperRefusesClients
         exp_alerts:
@@ -178,10 +185,11 @@ tests:
             exp_annotations:
               summary: "p1 of paddock rejects clients: no_login"
               description: &refused Its log names the clients and the reason.
+              runbook: docs/log-events.md#rejected-clients
           - exp_labels: {severity: warning, job: apache, instance: "3.9"}
-            exp_annotations: {summary: 3.9 of apache rejects clients, description: *refused}
+            exp_annotations: {summary: 3.9 of apache rejects clients, description: *refused, runbook: "docs/log-events.md#rejected-clients"}
           - exp_labels: {severity: warning, job: apache, instance: "3.10"}
-            exp_annotations: {summary: 3.10 of apache rejects clients, description: *refused}
+            exp_annotations: {summary: 3.10 of apache rejects clients, description: *refused, runbook: "docs/log-events.md#rejected-clients"}
 
   - name: what runs out
     interval: 1m
@@ -215,6 +223,7 @@ tests:
             exp_annotations:
               summary: p1 of paddock has used 95% of its file descriptors
               description: Raise the limit (LimitNOFILE, ulimit -n), or find the program that opens so many connections.
+              runbook: docs/log-events.md#rejected-clients
       - eval_time: 15m
         alertname: ZooKeeperDiskHangs
         exp_alerts:
@@ -222,6 +231,7 @@ tests:
             exp_annotations:
               summary: p1 of paddock has a hung disk
               description: Check the device and the kernel's log. Stop no other voter until the disk works or this server is replaced.
+              runbook: docs/troubleshooting.md#a-disk-hangs
       - eval_time: 15m
         alertname: ZooKeeperDiskFills
         exp_alerts:
@@ -229,10 +239,12 @@ tests:
             exp_annotations:
               summary: p1 of paddock has 5% left for its log
               description: Free space or enlarge the disk. Writes that add data fail at the reserve, and the server exits when the disk is full.
+              runbook: docs/troubleshooting.md#the-disk-is-full
           - exp_labels: {severity: critical, job: paddock, instance: small, directory: data}
             exp_annotations:
               summary: small of paddock has 30% left for its data
               description: Free space or enlarge the disk. Writes that add data fail at the reserve, and the server exits when the disk is full.
+              runbook: docs/troubleshooting.md#the-disk-is-full
       - eval_time: 15m
         alertname: ZooKeeperCertificateEnds
         exp_alerts:
@@ -240,6 +252,7 @@ tests:
             exp_annotations:
               summary: CN=old expires in 7 days (p1, ssl.keyStore)
               description: Replace the file with the renewed certificate. The server loads it without a restart.
+              runbook: docs/tls.md#renew-certificates
 
   - name: a preferred server that cannot lead
     interval: 1m
@@ -254,6 +267,7 @@ tests:
             exp_annotations:
               summary: p1 of paddock leads although another voter has a higher priority
               description: Run `paddock health` for the reason.
+              runbook: docs/members.md#when-the-leadership-moves
 
   - name: backups that have stopped
     interval: 1h
@@ -271,6 +285,7 @@ tests:
             exp_annotations:
               summary: The last complete backup of stopped is 1d 3h 0m 0s old
               description: Check the log of the job that runs `paddock backup`, and the free space of its directory.
+              runbook: docs/backup.md#schedule-backups
 
   - name: a sequence counter nears its end
     interval: 1m
@@ -285,6 +300,7 @@ tests:
             exp_annotations:
               summary: A znode of paddock is running out of sequence numbers
               description: Run `paddock health`, which names the node.
+              runbook: docs/limits.md#sequence-numbers
 
   - name: a leader without Keeper's writes; p2 has no leader at all
     interval: 1m
@@ -302,6 +318,7 @@ tests:
             exp_annotations:
               summary: p1 of paddock offers ClickHouse only the read extensions
               description: Its leader is Apache ZooKeeper or an older Paddock. Upgrade every voter.
+              runbook: docs/compatibility.md#mixed-ensembles
 
   - name: the etcd keyspace fills, clients are slow, and discovery rejects queries; the job calm has none of that
     interval: 1m
@@ -380,6 +397,7 @@ tests:
             exp_annotations:
               summary: p1 of paddock has a corrupt file that it has not repaired
               description: Do not restart the server. `paddock events` gives the reason, such as a full disk.
+              runbook: docs/troubleshooting.md#repair-of-a-running-server
       - eval_time: 15m
         alertname: ZooKeeperStorageRepaired
         exp_alerts:
@@ -387,6 +405,7 @@ tests:
             exp_annotations:
               summary: p1 of paddock has repaired a corrupt file
               description: Check the device and the kernel's log, and replace the disk.
+              runbook: docs/troubleshooting.md#data-corruption
       - eval_time: 26h
         alertname: ZooKeeperScrubOld
         exp_alerts:
@@ -394,6 +413,7 @@ tests:
             exp_annotations:
               summary: p1 of paddock has a scrub that is more than a day overdue
               description: Check `paddock scrub --status`, and raise paddock.scrub.bytesPerSecond if the scrub is too slow.
+              runbook: docs/troubleshooting.md#scrub
       - eval_time: 26h
         alertname: ZooKeeperStorageRepaired
         exp_alerts: []

@@ -56,6 +56,18 @@ class Links(unittest.TestCase):
         self.assertEqual([link for link in links if not (DOCS / link[1]).is_file()], [])
         self.assertEqual([(file, page, anchor) for file, page, anchor in links if anchor and anchor not in anchors(page)], [])
 
+    def test_each_alert_links_to_the_section_that_the_manual_gives_for_it(self):
+        rows = [line for line in (DOCS / "monitoring.md").read_text().splitlines() if line.startswith("| `")]
+        rules = (TOP / "conf/monitoring/alerts.yml").read_text().split("- alert: ")[1:]
+        self.assertGreater(len(rules), 30)
+        for rule in rules:
+            name = rule.split()[0]
+            with self.subTest(name):
+                [(page, anchor)] = re.findall(rf"(?m)^ +runbook: {LINK.pattern}$", rule)
+                self.assertIn(anchor, anchors(page))
+                [row] = [row for row in rows if f"`{name}`" in row]
+                self.assertIn(f"({page.removeprefix('monitoring.md')}#{anchor})", row)
+
     def test_a_link_to_a_procedure_that_replaces_all_data_says_so(self):
         destructive = ("restore-the-whole-ensemble", "restore-with-curl", "recover-from-the-loss-of-all-disks", "replace-all-data-on-kubernetes",
                        "rebuild-under-new-names", "restore-a-volume-snapshot")
@@ -80,6 +92,11 @@ class Form(unittest.TestCase):
         def has_empty_heading(path):
             return any(re.search(r"\| *\|", row) for row in re.findall(r"(?m)^(\|.*)\n\|[-|: ]+$", prose(path.read_text())))
         self.assertEqual(self.pages_where(has_empty_heading), [])
+
+    def test_the_table_of_memory_levels_has_those_of_the_code(self):
+        header = (TOP / "protocol/reports/memory_levels.h").read_text()
+        levels = {int(value) for name, value in re.findall(r"int64_t (k\w+) = (\d+);", header) if not name.endswith("Thirds")}
+        self.assertEqual([int(level) for level in re.findall(r"(?m)^\| \**(\d+) %", (DOCS / "sizing.md").read_text())], sorted(levels))
 
     def test_a_failed_backup_does_not_stop_the_container_with_the_only_log(self):
         [script] = blocks(DOCS / "kubernetes.md", "A transaction log on a tmpfs")
