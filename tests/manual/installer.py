@@ -114,6 +114,29 @@ class OneServer(InstallerCase):
         self.assert_refused("zk1", "prod/clients/shop/client.pem")
         self.assertEqual(server.run("cat /etc/paddock/revoked-certificates").splitlines()[1:6], ["# leaked", "6 CN=old", "# gone", *kept])
 
+    def test_an_entry_stays_in_force_although_a_note_was_appended_to_its_line(self):
+        self.apply("prod zk1 --client web,shop")
+        server = self.hosts["zk1"]
+        server.run("printf '%s CN=shop' $(date +%s) >/etc/paddock/revoked-certificates")
+        self.assert_refused("zk1", "prod/clients/shop/client.pem")
+        results = {
+            "1 CN=a, ticket=17; see b": ["1 CN=a", "# ticket=17; see b"],
+            "2\tCN=b,O=Example\\, Inc. ; left": ["2\tCN=b,O=Example\\, Inc.", "# left"],
+            "3 CN=c #18": ["3 CN=c", "# 18"],
+            "4 CN=d\tstolen": ["4 CN=d", "# stolen"],
+            "5 CN=e;": ["5 CN=e"],
+            "6 CN=f\\; g": ["6 CN=f\\; g"],
+            "7 CN=h, O=Example": ["# 7 CN=h, O=Example"],
+            "8 cn=i; misspelled": ["# 8 cn=i", "# misspelled"],
+        }
+        server.run("cat >>/etc/paddock/revoked-certificates", typed="\n".join(["; leaked", *results, ""]))
+        self.assertEqual(self.apply("prod --revoke web").count("becomes a comment"), 2)
+        self.assert_refused("zk1", "prod/clients/shop/client.pem")
+        lines = server.run("cat /etc/paddock/revoked-certificates").splitlines()
+        expected = ["# leaked", *(line for result in results.values() for line in result)]
+        self.assertRegex(lines[0], r"^\d+ CN=shop$")
+        self.assertEqual(lines[1:len(expected) + 1], expected)
+
     def test_an_outdated_copy_neither_brings_back_a_user_nor_removes_one_who_has_returned(self):
         def users():
             return sorted(re.findall(r"(?m)^(?:X509\w+\.superUser|paddock\.reader)\.(\w+)", self.hosts["zk1"].run(f"cat {CONFIG}")))

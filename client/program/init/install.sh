@@ -65,6 +65,25 @@ configure() { # KEY VALUE
   [ "$after" = "$before" ] || put_text "$(stat -Lc %a $etc/zoo.cfg)" zoo.cfg "$after"
 }
 
+# Moves a note after the entry in an invalid line to a line of its own. "CN=web, O=Example" has no note, but a misspelled
+# subject: its first part would revoke somebody else.
+split_revocation_note() { # LINE_NUMBER <LIST
+  LC_ALL=C awk -v number="$1" '
+    NR == number && match($0, /^[ \t]*[0-9]+[ \t]+/) {
+      for (i = RLENGTH + 1; i <= length($0); i++) {
+        rest = substr($0, i)
+        if (rest ~ /^\\/) i++
+        if (rest !~ /^ *([;,] |[;,]?\t| #)/ && rest !~ /^ *[;,]$/) continue
+        if (toupper(rest) ~ /^[;, \t]*(CN|C|L|ST|O|OU|STREET|DC|UID|EMAILADDRESS|[0-9.]+) *=/) break
+        print substr($0, 1, i - 1)
+        sub(/^[;,# \t]*/, "", rest)
+        if (rest != "") print "# " rest
+        next
+      }
+    }
+    { print }'
+}
+
 # The host keeps its entries, so an outdated copy of this directory admits no revoked key again. Sets host_list to those entries.
 install_revocations() {
   host_list=$(text_of $revoked) || fail "let the user paddock read $etc/$revoked, and run this again"
@@ -94,8 +113,15 @@ install_revocations() {
   while number=$(as_service paddockd --check $etc/zoo.cfg 2>&1 | sed -n "s/.*$revoked: line \([0-9]*\).*/\1/p" | grep -m 1 .); do
     line=$(printf '%s\n' "$list" | LC_ALL=C sed -n "${number}p")
     case $line in '' | '#'*) break ;; esac
-    printf '%s\n' "warning: this line of the revocation list is invalid, and becomes a comment: $line" >&2
-    list=$(printf '%s\n' "$list" | LC_ALL=C sed "${number}s/^/# /")
+    # The running server may still enforce the entry as it was before somebody added a note.
+    repaired=$(printf '%s\n' "$list" | split_revocation_note "$number")
+    if [ "$repaired" != "$list" ]; then
+      printf '%s\n' "warning: the note in this line of the revocation list gets a line of its own: $line" >&2
+      list=$repaired
+    else
+      printf '%s\n' "warning: this line of the revocation list is invalid, and becomes a comment: $line" >&2
+      list=$(printf '%s\n' "$list" | LC_ALL=C sed "${number}s/^/# /")
+    fi
     put_text 644 $revoked "$list"
   done
   awk -v now="$(date +%s)" '$1 + 0 > now + 0 { print $2 }' $revoked | while read -r subject; do
