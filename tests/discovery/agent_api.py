@@ -199,6 +199,9 @@ class Keys(AgentCase):
         stranger = self.agent("b")
         for method, path in ("GET", "kv/private/key"), ("PUT", "kv/private/key"), ("DELETE", "kv/private?recurse"):
             self.assertEqual(stranger.call(method, path).status, 403, (method, path))
+        self.assertRegex(stranger.process.log.read_text(), "denied a request for keys or sessions below /consul. Set --kv-base")
+        self.assertEqual(self.agent("c", "--kv-base", "/stranger").put("private/key", "x"), True)
+        self.assertNotIn("denied", owner.process.log.read_text())
         self.wait_equal(lambda: stranger.instances("web"), {"a/web": "passing"})
         client = self.client(auth_data=[("digest", "app:secret")])
         client.set_acls("/consul/kv/private/key", [make_digest_acl("app", "secret", read=True)])

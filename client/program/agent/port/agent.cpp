@@ -30,6 +30,7 @@ using client::ConnectionState;
 using client::shell::ExitCode;
 
 constexpr int64_t kCloseMs = 2000;
+constexpr int64_t kDenialReportMs = 60'000;
 constexpr int64_t kLeaveMs = 5000;  // covers an election, or the move from a server that hangs
 
 // A longer --timeout is the way out for hosts on a poor link, so it lengthens both sessions.
@@ -129,16 +130,18 @@ class Agent {
       if (withdraw && http_request.target.parameter("index")) http_request.hold(std::move(withdraw));
     };
     if (auto* response = std::get_if<http::Response>(&request)) return respond(std::move(*response));
-    if (auto* command = std::get_if<Command>(&request)) return write(std::move(*command), respond);
+    if (auto* command = std::get_if<Command>(&request))
+      return write(std::move(*command), from_store(respond));
     if (const auto* local = std::get_if<LocalRequest>(&request)) {
       if (local->action != LocalRequest::Action::show_service) return registrar_.handle(*local, respond);
       if (auto withdraw = service_watches_.query(local->id, http_request.target, respond))
         http_request.hold(std::move(withdraw));
       return;
     }
-    if (const auto* keys = std::get_if<ReadKeys>(&request)) return hold(store_.query(*keys, respond));
+    if (const auto* keys = std::get_if<ReadKeys>(&request))
+      return hold(store_.query(*keys, from_store(respond)));
     if (const auto* sessions = std::get_if<ReadSessions>(&request))
-      return hold(store_.query(*sessions, respond));
+      return hold(store_.query(*sessions, from_store(respond)));
     if (std::holds_alternative<ReadLeader>(request)) return find_leader(respond);
     if (std::holds_alternative<ReadCatalog>(request))
       return hold(catalog_.query(http_request.target, respond));
@@ -150,7 +153,22 @@ class Agent {
       return stop(ExitCode::ok);
     }
     http_request.hold([] {});  // a large deletion takes as long as it takes
-    store_.query(std::get<DeleteTree>(request), respond);
+    store_.query(std::get<DeleteTree>(request), from_store(respond));
+  }
+
+  // Consul's clients expect the bare "Permission denied", so only the log can name the cause.
+  Respond from_store(const Respond& respond) {
+    return [this, respond](http::Response response) {
+      if (response.status == 403 && monotonic_now() >= next_denial_report_) {
+        next_denial_report_ = monotonic_now().plus_ms(kDenialReportMs);
+        client::shell::print_notice(
+            fmt::format("the servers have denied a request for keys or sessions below {}. Set --kv-base to a "
+                        "znode that this login may create and write, such as /APPLICATION/consul, or check "
+                        "the ACLs there",
+                        options_.layout.base));
+      }
+      respond(std::move(response));
+    };
   }
 
   void write(Command command, const Respond& respond) {
@@ -308,6 +326,7 @@ class Agent {
   boost::asio::signal_set signals_{http_.context(), SIGINT, SIGTERM, SIGHUP};
   std::promise<ExitCode> exit_code_;
   Instant connections_agreed_at_ = monotonic_now();  // both were up, or both down
+  Instant next_denial_report_ = monotonic_now();
   bool has_reported_limit_ = false;
   bool has_reported_outage_ = false;
   bool is_stopping_ = false;
