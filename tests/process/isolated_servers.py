@@ -1,8 +1,11 @@
 #!/usr/bin/python3
 """Isolation and readers on real servers: settings, the shell, the etcd port and health. isolated_servers.py SERVER [test names]"""
+import contextlib
 import signal
+import socket
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -10,7 +13,8 @@ from harness import cases
 from harness.ensemble import Ensemble
 from harness.etcd_gateway import EtcdError, Gateway
 from harness.keys import Keys
-from harness.servers import free_port
+from harness.proxy import Proxy
+from harness.servers import Server, free_port
 from process.revoked_certificates import PATIENCE_S, KeysCase, findings, paddock
 
 NO_PERMISSION = 4
@@ -75,7 +79,65 @@ class Shell(IsolatedCase):
         self.run_as("app", "delquota", "/app", code=NO_PERMISSION)
         self.run_as("admin", "setAcl", "/app", "x509:CN=app:cdrw,x509:CN=other:r")
         self.assertEqual(self.run_as("other", "get", "/app/open"), "one\n")
-        self.run_as("other", "get", "/app/private", code=NO_PERMISSION)
+        self.assertIn("check the ACL of the node", self.run_as("other", "get", "/app/private", code=NO_PERMISSION))
+
+    def test_a_refused_watch_warns_and_delivers_once_the_client_is_admitted(self):
+        self.start(ISOLATED)
+        self.keys.issue("other", "/CN=other")
+        self.assertEqual(self.run_as("app", "-c", "addWatch /app/open", "-c", "addWatch /app/missing"), "")
+        self.assertIn("no permission to read /app.", self.run_as("other", "addWatch", "/app"))
+        command = [Path(cases.options.server).with_name("paddock"), "-s", f"127.0.0.1:{self.secure[1]}", "--ca", self.keys.ca,
+                   "--cert", self.keys.store("other"), "watch", "-n", "1", "/app/open"]
+        watch = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+        self.addCleanup(watch.kill)
+        self.assertIn("Watching", watch.stderr.readline())
+        self.assertRegex(watch.stderr.readline(), "^Warning: .* read /app/open.* the ACL of /app must admit you")
+        self.run_as("admin", "-c", "setAcl /app x509:CN=app:cdrw,x509:CN=other:r", "-c", "set /app/open two")
+        self.assertEqual(watch.stdout.readline(), "NodeDataChanged /app/open\n")
+
+    def test_a_copy_warns_if_it_leaves_the_protection_of_its_top_level_node(self):
+        self.start(ISOLATED)
+        self.keys.issue("other", "/CN=other")
+        self.run_as("admin", "-c", "create -p /app/config/password hidden", "-c", "create /both '' x509:CN=app:r,x509:CN=other:r",
+                    "-c", "create /own '' x509:CN=app:r", "-c", "create /public", "-c", "create /public/kept '' x509:CN=app:r")
+        for command in ("cp -r -a /app /app-old", "cp -r /app/config /app/old", "cp -r /app/config /own/config", "cp -a /app/private /public/private",
+                        "cp --overwrite /app/open /public/kept", "cp -r /locks /public/locks"):
+            self.assertNotIn("Warning", self.run_as("admin", *command.split()), command)
+        for command, copy in (("cp -r -a /app/config /old", "/old/password"), ("mirror /app/config /both/config", "/both/config/password"),
+                              ("cp -r -a /app /public/app", "/public/app/config/password"), ("cp /app/config/password /top", "/top"),
+                              (f"cp -r zk://127.0.0.1:{self.secure[1]}/app/config /remote", "/remote/password")):
+            top = "/" + copy.split("/")[1]
+            self.assertRegex(self.run_as("admin", *command.split()), f"Warning: .* readable by others .* ACL of /app guards it. Restrict {top} ")
+            self.assertEqual(self.run_as("other", "get", copy), "hidden\n")
+        self.run_as("admin", "setAcl", "/old", "x509:CN=app:r")
+        self.run_as("other", "get", "/old/password", code=NO_PERMISSION)
+
+    def test_a_copy_from_a_chroot_to_an_ensemble_without_isolation_warns(self):
+        self.start(ISOLATED)
+        self.run_as("app", "create", "-p", "/app/a/b/c", "hidden")
+        port = free_port()
+        other = Server(cases.options.server, self.directory / "other", free_port(), {
+            "secureClientPort": port, "secureClientPortAddress": "127.0.0.1",
+            "ssl.keyStore.location": self.keys.store("server"), "ssl.trustStore.location": self.keys.ca})
+        self.addCleanup(other.kill)
+        other.start()
+        for number, (chroot, source) in enumerate((("", "/"), ("", "/app"), ("/app", "/a"), ("/app/a", "/b"))):
+            done = paddock("-s", f"127.0.0.1:{self.secure[1]}{chroot}", "--ca", self.keys.ca, "--cert", self.keys.store("admin"),
+                           "cp", "-r", source, f"zk://127.0.0.1:{port}/copy{number}")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertIn("the ACL of /app guards it. The destination has no isolation", done.stderr)
+
+    def test_an_export_of_guarded_nodes_warns_if_everybody_may_read_the_file(self):
+        self.start(ISOLATED)
+        with tempfile.NamedTemporaryFile(dir="/tmp") as file:
+            for mode in (0o600, 0o644):
+                Path(file.name).chmod(mode)
+                output = self.run_as("app", "cp", "--overwrite", "/app/open", f"json:{file.name}")
+                self.assertEqual("all users of this machine can read" in output, mode == 0o644, output)
+
+    def test_without_isolation_a_top_level_node_causes_no_warning_of_a_copy(self):
+        self.start(ROLES)
+        self.assertNotIn("Warning", self.run_as("admin", "cp", "/app/open", "/copy"))
 
     def test_an_application_restores_its_whole_subtree_without_admin_on_the_gate(self):
         server = self.start(ISOLATED)
@@ -160,6 +222,73 @@ class EtcdPort(IsolatedCase):
         context = own.context("app")
         context.load_verify_locations(self.keys.ca)
         Gateway(self.etcd, context=context).call("kv/put", {"key": b"a"})
+
+
+class FromElsewhere(Proxy):
+    """A server shows everything to a client on 127.0.0.1."""
+
+    def _connect(self):
+        return socket.create_connection(self._target, source_address=("127.0.0.2", 0))
+
+
+class ReaderBesideEtcd(IsolatedCase):
+    def setUp(self):
+        super().setUp()
+        self.keys.issue("server", "/CN=server")
+        stores = {"ssl.keyStore.location": self.keys.store("server"), "ssl.trustStore.location": self.keys.ca}
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, ISOLATED | stores | {"paddock.etcd.bcryptCost": 4})
+        self.addCleanup(ensemble.kill)
+        self.ports = []
+        for member in ensemble:
+            member.settings.update({"secureClientPort": free_port(), "secureClientPortAddress": "127.0.0.1", "paddock.etcd.port": free_port()})
+            proxy = self.enterContext(contextlib.closing(FromElsewhere(("127.0.0.1", member.settings["secureClientPort"]))))
+            self.ports.append(proxy.address.split(":"))
+        self.admin, self.etcd = ("127.0.0.1", free_port()), ("127.0.0.1", ensemble[2].settings["paddock.etcd.port"])
+        ensemble[2].settings.update({"admin.enableServer": "true", "admin.serverAddress": self.admin[0], "admin.serverPort": self.admin[1]})
+        ensemble.start()
+        for address in (self.admin, self.etcd):
+            ensemble[2].wait_listening(address)
+        self.secure = self.ports[1]
+
+    def assert_hidden(self, secret, *commands):
+        for command in commands:
+            self.assertEqual([secret in self.run_as(name, "-o", "json", *command.split()) for name in ("admin", "bob")], [True, False], command)
+
+    def assert_load_is_hidden(self, secret):
+        # The first server knows of these clients only from the replies of the second.
+        for address in self.ports[:2]:
+            self.secure = address
+            self.run_as("bob", "sync", "/")
+            self.assert_hidden(secret, "top --once --day -n 100")
+            self.assertIn("x509:CN=app", self.run_as("bob", "top", "--once", "--day", "-n", "100"))
+
+    def add_limit(self, name):
+        self.run_as("admin", "limit", "add", "--at", ":".join(self.secure), "--requests", "1000", name)
+
+    def assert_limit_is_hidden(self, secret):
+        self.add_limit(secret)
+        self.assert_hidden(secret, f"limit list --at {':'.join(self.secure)}", "events -n 100")
+
+    def test_it_sees_zookeepers_users_but_nothing_of_etcd_and_takes_no_backup(self):
+        self.run_as("admin", "-c", "create /app '' x509:CN=app:cdrw", "-c", "setAcl / x509:CN=admin:cdrwa,world:anyone:r")
+        self.run_as("app", "create", "/app/a")
+        gateway = Gateway(self.etcd)
+        gateway.call("kv/put", {"key": b"secret-key"})
+        self.assert_load_is_hidden("secret-key")
+        self.assert_limit_is_hidden("/paddock-etcd/secret-key")
+        gateway.call("auth/user/add", {"name": "root", "password": "secret"})
+        gateway.call("auth/user/grant", {"user": "root", "role": "root"})
+        gateway.call("auth/enable")
+        Gateway(self.etcd, gateway.call("auth/authenticate", {"name": "root", "password": "secret"})["token"]).call("kv/put", {"key": b"b"})
+        self.assert_load_is_hidden("etcd:root")
+        self.assert_limit_is_hidden("etcd:root")
+
+        self.add_limit("x509:CN=app")
+        self.assertIn("x509:CN=app", self.run_as("bob", "limit", "list", "--at", ":".join(self.secure)))
+        self.assertIn("user x509:CN=bob", self.run_as("bob", "session", "-a"))
+        self.assertNotIn("CN=", self.shell("app", "session", "-a").stdout)
+        self.run_as("bob", "etcd", "restore", "--prefix", "secret", "--at", "1", "--dry-run", code=NO_PERMISSION)
+        self.run_as("bob", "backup", "--admin", f"127.0.0.1:{self.admin[1]}", self.directory / "backups", code=NO_PERMISSION)
 
 
 class Health(cases.ServerCase):

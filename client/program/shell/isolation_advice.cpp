@@ -35,18 +35,20 @@ bool are_of_reader(const std::vector<Identity>& identities) {
          std::ranges::count(identities, "super", &Identity::scheme) == 0;
 }
 
+reports::IsolationReport isolation_of(Connection& zk, const MakeTransport& transport, int64_t timeout_ms) {
+  const auto server = zk.call<HostPort>([](Client& client, const Callback<HostPort>& done) {
+    done({ErrorCode::ok, client.server()});
+  });
+  if (!server) return {};
+  const auto found = fetch_reports({server.value}, transport, timeout_ms);
+  return found.empty() ? reports::IsolationReport() : found.front().ports.isolation;
+}
+
 const reports::IsolationReport& IsolationAdvice::settings(Shell& shell) {
   constexpr int64_t kTimeoutMs = 1000;  // a dead server must not delay the error message for long
   if (settings_ && servers_ == shell.options().servers) return *settings_;
   servers_ = shell.options().servers;
-  reports::IsolationReport& found = settings_.emplace();
-  const auto server = shell.zk().call<HostPort>([](Client& client, const Callback<HostPort>& done) {
-    done({ErrorCode::ok, client.server()});
-  });
-  if (!server) return found;
-  for (const auto& report : fetch_reports({server.value}, shell.options().connection.transport, kTimeoutMs))
-    found = report.ports.isolation;
-  return found;
+  return settings_.emplace(isolation_of(shell.zk(), shell.options().connection.transport, kTimeoutMs));
 }
 
 // ZooKeeper before 3.7 closes the connection at a whoAmI, so only a server with readers gets one.
@@ -65,8 +67,11 @@ std::string IsolationAdvice::for_path(Shell& shell, std::string_view path) {
   const bool is_gate =
       (path == "/" ? chroot : chroot + std::string(path)) == gate || (path == "/" && chroot.empty());
   if (is_gate || (chroot.empty() && admits_everybody(shell, gate)) || !settings(shell).is_on) return {};
-  return fmt::format("with isolation, the ACL of {} must admit you too; an administrator can change it",
-                     gate);
+  // A read of the gate would not show which ACL has refused, because the gate may refuse only writes.
+  return fmt::format(
+      "with isolation, the ACL of {} must admit you too; an administrator can change it; also check the ACL "
+      "of the node or its parent",
+      gate);
 }
 
 std::string IsolationAdvice::for_history(Shell& shell, std::string_view path) {

@@ -6,6 +6,7 @@
 #include "client/program/shell/output/progress.h"
 #include "client/program/shell/trees/directory_tree.h"
 #include "client/program/shell/trees/endpoint.h"
+#include "client/program/shell/trees/isolation_exposure.h"
 #include "client/program/shell/trees/json_tree.h"
 #include "client/program/shell/trees/path_list.h"
 #include "client/program/tree/apply.h"
@@ -89,7 +90,8 @@ bool confirm_destination(Shell& shell, const std::string& typed, const Place& to
 }
 
 // An export skips nothing.
-tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& to, bool acls, auto&& sink) {
+tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& to, bool acls,
+                         IsolationExposure& exposure, auto&& sink) {
   tree::Tally masked;
   bool has_secrets = false;
   tree::Error error = source([&](tree::Node&& node) {
@@ -105,7 +107,8 @@ tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& 
                    ". Export with a login that has ADMIN there (--digest)");
   }
   tree::Report report = sink.counts();
-  if (has_secrets && report.created + report.changed > 0 && is_world_readable(to.path)) {
+  if (report.created + report.changed > 0 && is_world_readable(to.path) &&
+      (has_secrets || exposure.has_protected_nodes())) {
     shell.complain("Warning: all users of this machine can read data that ACLs protect in " + to.path +
                    ". Use chmod go-rwx, and export with umask 077");
   }
@@ -165,6 +168,7 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
         "{0} is empty, so mirror would delete every node below {1}. To do that, create the file {0}/.null",
         from.path, to.path);
   }
+  IsolationExposure exposure(source_end, destination);
   PathList without_acl;
   bool has_sequential = false;
   int64_t lost_children = 0;  // that the source has had, and that the copy does not create
@@ -175,6 +179,7 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
       if (!policy.deletion_refusal.empty() && holds_export(to)) return tree::failure(policy.deletion_refusal);
       if (node.state != tree::State::omitted) {
         progress.add(1);
+        exposure.add(node);
         if (policy.acls && node.acl.empty())
           without_acl.add(is_node(to) ? tree::path_in(to.path, node.path) : node.path);
         has_sequential = has_sequential || has_sequence_suffix(node.path);
@@ -190,10 +195,10 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     policy.chroot = destination.seat().chroot;
     report = tree::copy_tree(session, source, policy);
   } else if (to.kind == Place::Kind::json) {
-    report = export_tree(shell, source, to, policy.acls, JsonSink(shell, to.path));
+    report = export_tree(shell, source, to, policy.acls, exposure, JsonSink(shell, to.path));
   } else {
     report = export_tree(
-        shell, source, to, policy.acls,
+        shell, source, to, policy.acls, exposure,
         DirectorySink(shell, to.path, {policy.overwrites, policy.deletes, policy.acls, recursive}));
   }
   // The new nodes among them have a warning of their own.
@@ -204,6 +209,9 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
   if (report.exposed.count > 0) {
     shell.complain("Warning: protected data is now readable by others in " + report.exposed.text() +
                    (policy.acls ? ". -a has replaced the ACLs" : ". To copy the ACLs too, use -a"));
+  }
+  if (is_node(to) && report.created + report.changed + report.acls > 0) {
+    if (const std::string warning = exposure.warning(); !warning.empty()) shell.complain(warning);
   }
   if (report.inherited.count > 0) {
     shell.complain("Warning: the source has no ACL for " + report.inherited.text() +

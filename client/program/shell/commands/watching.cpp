@@ -30,12 +30,23 @@ Outcome<Nothing> remove(Shell& shell, const std::string& path, WatcherType type)
       [=](Client& client, Callback<Nothing> done) { client.remove_watches(path, type, std::move(done)); });
 }
 
+// A server accepts a watch on any path, and then withholds the events of unreadable nodes. The watch is still
+// of use, because nodes below it may be readable, and the ACL can change.
+void warn_if_unreadable(Shell& shell, const std::string& path) {
+  if (shell.zk().exists(path).err != ErrorCode::no_auth) return;
+  const std::string advice = shell.isolation_advice().for_path(shell, path);
+  shell.complain(fmt::format("Warning: you have no permission to read {}. The watch reports only nodes that you may read ({})",
+                             path, advice.empty() ? "an administrator can change its ACL" : advice));
+}
+
 ExitCode add_watch(Shell& shell, const Arguments& arguments) {
   const auto mode = mode_of(arguments);
   if (!mode) return shell.wrong_usage(mode.fault().message);
   if (const ExitCode code = check_watchable(shell, arguments.at(0)); code != ExitCode::ok) return code;
   const auto added = add(shell, arguments.at(0), mode.value());
-  return added ? ExitCode::ok : shell.refuse(added.err, arguments.at(0));
+  if (!added) return shell.refuse(added.err, arguments.at(0));
+  warn_if_unreadable(shell, arguments.at(0));
+  return ExitCode::ok;
 }
 
 // Events on their way from the connection's thread to the command's.
@@ -116,6 +127,7 @@ ExitCode watch(Shell& shell, const Arguments& arguments) {
   Arrivals arrivals(shell);
   if (const auto added = add(shell, path, mode.value()); !added) return shell.refuse(added.err, path);
   shell.complain(fmt::format("Watching {}; Ctrl-C ends it", path));
+  warn_if_unreadable(shell, path);
   if (!follow(shell, arrivals, most, arguments.text("--exec"))) {
     return shell.fail(ExitCode::unreachable, "watch: the session has ended, or no server could be reached");
   }

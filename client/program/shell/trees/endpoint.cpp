@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "client/program/shell/backups/backup_subtree.h"
+#include "client/program/shell/ensemble/four_letter.h"
 #include "client/program/shell/input/interrupt.h"
 #include "client/program/shell/trees/directory_tree.h"
 #include "client/program/shell/trees/etcd_paths.h"
@@ -29,6 +30,7 @@ ExitCode Endpoint::open() {
   if (!servers) return shell_.wrong_usage(servers.fault().message);
   const auto target = shell_.target_for(servers->hosts);
   if (!target) return shell_.wrong_usage(target.fault().message);
+  elsewhere_transport_ = target->connection.transport;
   elsewhere_.emplace(*servers, target->connection, [](const Event&) {});
   const auto connected = elsewhere_->wait_connected_or_diagnose();
   return connected ? ExitCode::ok : shell_.fail(elsewhere_->why_unconnected(), connected.fault().message);
@@ -43,6 +45,11 @@ ExitCode Endpoint::probe_counters() {
 Seat Endpoint::seat() {
   if (elsewhere_) return {*elsewhere_, "", place_.path};
   return {shell_.zk(), chroot_of(shell_), place_.path};
+}
+
+bool Endpoint::is_isolated() {
+  const MakeTransport& transport = elsewhere_ ? elsewhere_transport_ : shell_.options().connection.transport;
+  return isolation_of(seat().zk, transport, kWordTimeoutMs).is_on;
 }
 
 tree::Source Endpoint::source(const SourceOptions& options) {

@@ -29,10 +29,13 @@ class Endpoint {
  public:
   Endpoint(Shell& shell, Place place) : shell_(shell), place_(std::move(place)) {}
 
+  const Place& place() const { return place_; }
   // Connects if necessary. The other functions require that it has succeeded.
   ExitCode open();
   // Requires: the place is a node.
   Seat seat();
+  // Whether its server has paddock.isolation. Requires: the place is a node.
+  bool is_isolated();
   // Makes source() derive sequence counters by this server's rule. Requires: the place is a node.
   ExitCode probe_counters();
   // The endpoint must outlive the source.
@@ -47,6 +50,7 @@ class Endpoint {
   const Place place_;
   CounterRule counters_ = CounterRule::zookeeper;
   std::optional<Connection> elsewhere_;
+  MakeTransport elsewhere_transport_;
 };
 
 }  // namespace paddock::client::shell
