@@ -21,6 +21,7 @@ class Job(Enum):
     PROTECT_KAFKA = "Keep Kafka's nodes private", "connecting.md", "Keep Kafka's nodes private"
     ISOLATE = "Turn isolation on", "isolation.md", "Turn isolation on"
     END_ISOLATION = "Turn isolation off", "isolation.md", "Turn isolation off"
+    SHARE = "Share a directory, a lock or a service", "isolation.md", "Share a directory, a lock or a service"
     ADD_READER = "Add a reader", "isolation.md", "Add a reader"
     CRON = "Run a cron job on one of several hosts", "shell.md", "Run a cron job on one of several hosts"
 

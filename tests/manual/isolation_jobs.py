@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Follows docs/isolation.md on separate hosts, while an application writes: isolation_jobs.py SERVER [--commit RELEASE_0_6_0] [test names]"""
 import json
+import re
 import sys
 from pathlib import Path
 
@@ -14,7 +15,9 @@ from manual.pages import blocks
 from manual.secure_ensemble import AS_WEB, FIRST
 
 AS_BOB = "paddock --profile prod/readers/bob/bob.profile"
+AS_SHOP = "paddock --profile prod/clients/shop/shop.profile"
 NO_PERMISSION = 4
+NOT_ACQUIRED = 124
 
 
 class IsolationCase(KeysCase):
@@ -22,6 +25,7 @@ class IsolationCase(KeysCase):
         self.enter("paddock init prod zk1 zk2 zk3 --client web,shop")
         self.enter("export PADDOCK_PROFILE=$PWD/prod/admin/admin.profile")
         self.shell(f"{AS_WEB} create /web/greeting hello")
+        self.shell("paddock -c 'create /shop/endpoint 10.0.0.8' -c 'create /apps \"\" world:anyone:r' -c 'create /apps/web \"\" x509:CN=web:cdrw'")
         self.start_shop()
         self.assert_isolated(False)
 
@@ -38,7 +42,10 @@ class IsolationCase(KeysCase):
         self.assert_isolated(True)
         self.assertEqual(self.shell("paddock getAcl /web"), "'x509,'CN=web\n: cdrw\n")
         self.replay(*blocks(Job.ISOLATE.page, "Isolation and readers")[:1], code=NO_PERMISSION)
-        self.replay(*blocks(Job.ISOLATE.page, "The rule"))
+        self.assertEqual(self.shell(f"{AS_WEB} get --fresh /shop/endpoint"), "10.0.0.8\n")
+        self.assertIn("the ACL of /apps must admit you", self.shell(f"{AS_WEB} create /apps/web/a", code=NO_PERMISSION))
+        entry = re.search(r"on `/apps`, such as `(.*?)`", Job.ISOLATE.page.read_text())[1]
+        self.shell(f"paddock setAcl /apps {entry}; {AS_WEB} create /apps/web/a")
         self.assertIn("ask an administrator", self.shell(f"{AS_WEB} setquota -N 1 /shop", code=NO_PERMISSION))
         self.assertIn("name a node below it", self.shell(f"{AS_WEB} history purge -r /web", code=NO_PERMISSION))
         self.shell(f"{AS_WEB} history purge -r /web/greeting")
@@ -47,7 +54,7 @@ class IsolationCase(KeysCase):
 class Running(IsolationCase):
     def test_isolation_is_turned_on_and_off_and_a_reader_joins_while_a_client_writes(self):
         self.begin_without_isolation()
-        self.do(self.begin_to_turn_on_and_finish, self.add_and_remove_a_reader, self.turn_off)
+        self.do(self.begin_to_turn_on_and_finish, self.share, self.add_and_remove_a_reader, self.turn_off)
         self.stop_shop()
 
     def begin_to_turn_on_and_finish(self):
@@ -60,6 +67,16 @@ class Running(IsolationCase):
         # The application needs no ADMIN on its top-level node to undo its own mistakes.
         self.shell(f"{AS_WEB} -c 'create -p /web/a/b 1' -c 'deleteall /web/a' -c 'restore --yes --missing /web/a' -c 'get /web/a/b'")
         self.run_an_agent()
+
+    def share(self):
+        self.follow(Job.SHARE)
+        web, shop = (f"paddock --profile prod/clients/{name}/shared.profile" for name in ("web", "shop"))
+        for first, second in ((web, shop), (shop, web)):
+            self.shell(f"{first} lock /shared/orders -- {second} lock /shared/orders --wait 0.2 -- true", code=NOT_ACQUIRED)
+        self.shell("paddock --profile prod/clients/scraper/scraper.profile get /shared/limit", code=NO_PERMISSION)
+        register = "service register api --port 80 --address"
+        instances = self.shell(f"{AS_WEB} {register} 10.0.0.7 -- {AS_SHOP} {register} 10.0.0.8 -- {AS_WEB} ls --fresh /services/api")
+        self.assertIn("[10.0.0.7:80, 10.0.0.8:80]", instances)
 
     def add_and_remove_a_reader(self):
         before = self.starts()
