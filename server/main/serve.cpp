@@ -46,6 +46,7 @@
 #include "server/system/clock.h"
 #include "server/system/image.h"
 #include "server/system/process.h"
+#include "server/system/service_manager.h"
 #include "server/system/version.h"
 
 namespace paddock {
@@ -441,6 +442,8 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   logging::info("listening", {{"port", loop.client_port()},
                               {"secure_port", loop.secure_client_port()},
                               {"remark", binding_text(settings, loop)}});
+  // Not at quorum, or starting the first server would wait for the others. etcd's units do expect that.
+  if (!origin.has_etcd_flags) notify_service_manager("READY=1");
   boost::asio::steady_timer announcement(io);
   if (origin.is_dev)
     announce_once_serving(announcement, replica, dev_announcement(settings, loop.client_port(), loop.admin_port()));

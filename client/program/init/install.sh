@@ -23,7 +23,9 @@ warn() { say "warning: $*" >&2; }
 fail() { say "$@" >&2; exit 1; }
 as_service() { (cd / && runuser -u paddock -- "$@"); }
 as_super() { as_service paddock --profile $etc/admin.profile "$@"; }
-is_running() { systemctl --quiet is-active paddockd; }
+is_loading() { [ "$(systemctl show --property=SubState --value paddockd 2>/dev/null)" = start ]; }
+# A server that is loading its data has read its configuration, although its unit is not yet active.
+is_running() { is_loading || systemctl --quiet is-active paddockd; }
 # The shell of release 0.5.0 has no wait-ready.
 wait_until_serving() {
   if paddock help wait-ready >/dev/null 2>&1; then as_super wait-ready; else as_super -t 600 ls /; fi
@@ -276,6 +278,22 @@ check_config() {
 Correct $etc/zoo.cfg on this host, and run this again"
 }
 
+start_server() { # ARGUMENTS OF systemctl
+  systemctl "$@" paddockd || fail "$(journalctl -qo cat -u paddockd -n 10 2>&1)
+The server does not start, and systemd keeps trying. Correct the cause, which \`journalctl -u paddockd\` shows"
+}
+
+# A server ignores a reload until it has loaded its data.
+reload_server() {
+  ! is_loading || say "waiting for the server to load its data"
+  while is_loading; do sleep 0.2; done
+  is_running || return 0
+  systemctl reload paddockd && return
+  warn "systemctl reload paddockd has failed. The server keeps running, and reads new certificates and revocations in any case"
+  check_config
+  fail "read \`journalctl -u paddockd\`, correct the cause, and run this again"
+}
+
 # Release 0.5.0 ignores the revocations and the further administrators without a message.
 confirm_access() {
   [ -e $revoked ] || [ -n "$(wanted admins)" ] || return 0
@@ -525,7 +543,7 @@ else
   fi
   ! has_round || install_certificate
   if is_running; then
-    systemctl reload paddockd
+    reload_server
     confirm_access
   fi
   if [ -n "$obstacle" ]; then
@@ -566,13 +584,13 @@ check_config
 confirm_access
 confirm_isolation
 if $installed && [ "$option" = --restart ]; then
-  systemctl start paddockd
+  start_server start
   wait_until_serving >/dev/null || fail "the server does not serve again. Read its log, and repair it before you restart another"
   say "restarted server $(cat myid)"
 elif [ "$option" = --no-start ] || [ -e "$data/paddock" ]; then
   ! $installed || report_access
   say "installed server $(cat myid); to start it: systemctl enable --now paddockd"
 else
-  systemctl --quiet enable --now paddockd
+  start_server --quiet enable --now
   say "started server $(cat myid)"
 fi
