@@ -31,6 +31,7 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_RELEASE 1)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+set(CPACK_PRE_BUILD_SCRIPTS "${CMAKE_CURRENT_LIST_DIR}/PaddockDebianDocuments.cmake")
 
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME paddockd)
 set(CPACK_DEBIAN_SERVER_PACKAGE_SECTION net)
@@ -52,6 +53,10 @@ set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_NAME libpaddock)
 set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_SECTION libs)
 # Up to 0.2.0, libpaddock-dev had the CMake package.
 set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_REPLACES libpaddock-dev)
+set(control "${CMAKE_BINARY_DIR}/debian")
+file(CONFIGURE OUTPUT "${control}/shlibs" CONTENT "libpaddock 1 libpaddock (>= ${PROJECT_VERSION})\n")
+file(CONFIGURE OUTPUT "${control}/triggers" CONTENT "activate-noawait ldconfig\n")
+set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_CONTROL_EXTRA "${control}/shlibs;${control}/triggers")
 set(CPACK_DEBIAN_SHARED_LIBRARY_DESCRIPTION "C++ library for locks, elections and settings on ZooKeeper-compatible servers
 The shared library, <paddock/paddock.h>, <paddock/testing.h>, and files for
 pkg-config and CMake. It needs no Boost.")

@@ -83,7 +83,8 @@ class Installed(cases.ServerCase):
 
         make_packages(2, self.root / "packages")
         self.assertIn("old version of paddockd is still running", self.install(2, "paddockd", "paddock"))
-        self.assertEqual(self.asked_of_systemd(), ["daemon-reload", "--quiet is-active paddockd"])
+        self.assertEqual(self.asked_of_systemd(), ["daemon-reload", "show --property=MainPID --value paddockd",
+                                                   "--quiet is-enabled paddock-backup.timer", "start paddock-backup.timer"])
         self.assertIsNone(server.poll(), "an upgrade leaves the server running")
         self.assertEqual(self.machine.run("paddock", "get", "/tour"), "hello world\n")
         server.terminate()
@@ -95,7 +96,7 @@ class Installed(cases.ServerCase):
         self.assertEqual(server.wait(PATIENCE_S), 0)
 
         self.machine.apt("remove", "paddockd", "paddock")
-        self.assertEqual(self.asked_of_systemd(), ["--quiet disable --now paddockd", "daemon-reload"])
+        self.assertEqual(self.asked_of_systemd(), ["stop paddock-backup.timer paddockd", "daemon-reload"])
         self.assertTrue((self.root / "etc/paddock/zoo.cfg").exists())
         self.assertIn("has been kept", self.machine.apt("purge", "paddockd"))
         self.assertFalse((self.root / "etc/paddock/zoo.cfg").exists())
@@ -113,6 +114,15 @@ class Installed(cases.ServerCase):
             build_id = re.search(r"Build ID: (\w+)", headers)[1]
             symbols = unpacked / f"usr/lib/debug/.build-id/{build_id[:2]}/{build_id[2:]}.debug"
             self.assertIn("main", subprocess.check_output(["nm", symbols], text=True).split())
+
+    def test_lintian_finds_no_error_but_the_missing_address_of_a_maintainer(self):
+        for package in (cases.options.build / "packages").glob("*.ddeb"):
+            shutil.copy(package, self.root / "packages")
+        self.machine.apt("update")
+        self.machine.apt("install", "lintian")
+        report = self.machine.run("sh", "-c", "lintian /packages/*", code=None)
+        errors = set(re.findall(r"(?m)^E: \S+ (\S+)", report))
+        self.assertEqual(errors - {"bogus-mail-host-in-debian-changelog"}, {"bogus-mail-host"}, report)
 
     def test_no_file_is_that_of_a_package_of_zookeeper(self):
         def files(package):
