@@ -74,8 +74,11 @@ case $unit in
     stop() {{ kill "$(cat "$pid")"; await_end "$(cat "$pid")"; }} ;;
 esac
 case $verb in
-  enable | start) start ;;
-  disable | stop) stop ;;
+  start) start ;;
+  stop) stop ;;
+  # systemd ignores --now for an init script.
+  enable) [[ "$2 $unit" != '--now paddockd' ]] || start ;;
+  disable) [[ "$2 $unit" != '--now paddockd' ]] || stop ;;
   restart) stop; start ;;
   reload) kill -HUP "$(cat "$pid")" ;;
 esac

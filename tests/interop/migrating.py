@@ -148,7 +148,7 @@ class InPlace(Guide):
         self.prepare(*machines)
         first = next(self.leader_last(machines))
         replace, _ = Job.MIGRATE.scripts()
-        *replace, _ = replace.splitlines()
+        *replace, _, _ = replace.splitlines()
         first.write("etc/zookeeper/conf/zoo.cfg", SETTINGS + VOTERS + "electionAlg=1\n")
         first.run("\n".join(replace))
         self.assertIn("electionAlg", first.run("! paddockd --probe ready /etc/paddock/zoo.cfg; cat /var/log/paddockd.log"))
@@ -172,7 +172,7 @@ class OnNewMachines(Guide):
             [new] = self.add_machines(f"new{number}")
             new.run(install)
             new.run(fetch.replace("OLD=zk1", f"OLD={old.name}"))
-            old.run(stop)
+            self.assertRegex(old.run(stop), r"(?m)^stopped$")
             address = old.address
             old.give_up_address()
             new.give_up_address()
