@@ -38,7 +38,7 @@ paddock_stage(long
   python_frameworks python_sessions python_interoperation python_api_apache python_exits python_restarts python_bursts python_services
   python_watches
   shell_exports shell_tree_faults shell_tree_outcomes shell_random_mirrors shell_options shell_waiting manual_revocation manual_site manual_jobs
-  shell_cleanup manual_installer manual_omissions_*)
+  shell_cleanup manual_installer manual_omissions_* manual_systemd)
 
 paddock_stage(asan asan_use_after_return sanitized_*)
 

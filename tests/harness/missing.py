@@ -20,6 +20,7 @@ PROGRAMS = {
     "/usr/sbin/kdb5_util": "krb5-kdc", "/usr/sbin/kadmin.local": "krb5-admin-server", "kinit": "krb5-user",
     "/usr/share/zookeeper/bin/zkCli.sh": "zookeeper", "/usr/share/zookeeper/bin/zkServer.sh": "zookeeper",
     "/usr/lib/zookeeper/bin/cli_mt": "zookeeper-bin", "ss": "iproute2", "tc": "iproute2",
+    "/lib/systemd/systemd": "systemd", "systemd-analyze": "systemd",
 }
 MODULES = {"kazoo": "python3-kazoo", "kerberos": "python3-kerberos", "puresasl": "python3-pure-sasl", "pytest": "python3-pytest",
            "yaml": "python3-yaml", "gevent": "python3-gevent", "gunicorn": "python3-gunicorn", "seccomp": "python3-seccomp"}

@@ -210,7 +210,8 @@ class Rebuild(KeysCase):
         self.shell("ssh zk1 systemctl start paddock-backup; ssh zk1 tar -C /var/lib -c paddock-backups | tar -xo")
         # A destroyed host would be silent, and kazoo can spend its whole session timeout on one.
         for name in FIRST:
-            self.hosts[name].run("systemctl crash paddockd; rm -r /var/lib/paddock")
+            self.hosts[name].crash_server()
+            self.hosts[name].run("rm -r /var/lib/paddock")
         self.follow(Job.REBUILD)
         self.assertLessEqual(set(saved), set(self.writer_report()["kept"]))
         as_web = "paddock --profile none -s n2:2281 --ca web/servers-ca.pem"

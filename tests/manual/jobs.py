@@ -20,7 +20,7 @@ from harness import cases, missing
 from harness.etcd import fetch
 from harness.java import SHORT_RUN
 from manual.catalog import Job
-from manual.hosts import isolate
+from manual.hosts import IMITATES_SYSTEMD, isolate
 from manual.pages import TOP, blocks
 from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S, EnsembleCase
 from manual.transcripts import first_missing_line, steps
@@ -32,7 +32,7 @@ SURVIVORS = "zk1:2281,zk3:2281"
 JAAS = "/etc/zookeeper/conf/jaas.conf"
 SUPER_HASH = base64.b64encode(hashlib.sha1(b"super:SECRET").digest()).decode()
 
-# The command of the init script in Debian's package zookeeperd.
+# For the stand-in: the command of the init script in Debian's package zookeeperd.
 ZOOKEEPER_UNIT = f"""User=zookeeper
 StateDirectory=zookeeper
 StateDirectoryMode=0750
@@ -86,7 +86,7 @@ class JobCase(EnsembleCase):
 
     def assert_servers_run(self, programs):
         for name in FIRST:
-            self.hosts[name].run(f"test /proc/$(cat /var/lib/systemd/paddockd.service.pid)/exe -ef {shlex.quote(str(programs))}/paddockd")
+            self.hosts[name].run(f"test /proc/$(systemctl show --property=MainPID --value paddockd)/exe -ef {shlex.quote(str(programs))}/paddockd")
 
 
 class SecureEnsemble(JobCase):
@@ -160,7 +160,7 @@ class SecureEnsemble(JobCase):
     def restart_all_servers(self):
         stop, start = Job.STOP.blocks()
         self.replay(stop)
-        self.hosts["zk1"].run("systemctl is-active paddockd", code=1)
+        self.hosts["zk1"].run("systemctl is-active paddockd", code=3)
         self.replay(start)
         self.replay(*blocks(Job.STOP.page, "Check the ensemble"))
         before = self.starts()
@@ -210,7 +210,7 @@ class SecureEnsemble(JobCase):
 
     def shrink_to_three(self):
         self.follow(Job.REMOVE_SERVERS)
-        self.hosts["zk4"].run("grep -r 'PRIVATE KEY' /etc/paddock || systemctl is-active paddockd", code=1)
+        self.hosts["zk4"].run("grep -r 'PRIVATE KEY' /etc/paddock || systemctl is-active paddockd", code=3)
         self.voters = 3
 
     def replace_a_dead_server_under_another_name(self):
@@ -368,7 +368,16 @@ class Migration(JobCase):
             self.replay(*Job.RETURN_TO_APACHE.blocks(), self.hosts[name])
             self.check_writer()
         self.assertNotIn("paddock", self.shell("paddock health | grep ^zk"))
+        self.assert_version_after_a_reboot("Zookeeper version: 3.8.0-")
         self.do(self.replace_in_place)
+        self.assert_version_after_a_reboot("-paddock-")
+
+    def assert_version_after_a_reboot(self, version):
+        host = self.hosts[self.leader_last()[0]]
+        host.reboot()
+        self.assertIn(version, host.run("paddock -s 127.0.0.1:2181 wait-ready; paddock -s 127.0.0.1:2181 word srvr"))
+        self.assertEqual(host.run("systemctl start multi-user.target; systemctl is-active paddockd zookeeper | sort"), "active\ninactive\n")
+        self.check_writer()
 
     def test_debians_zookeeper_is_replaced_by_machines_with_new_names(self):
         new = ("zk4", "zk5", "zk6")
@@ -387,16 +396,25 @@ class Migration(JobCase):
         self.enter(f"export PADDOCK_SERVER={','.join(new)}")
         self.check_after_job(backup_host="zk4")
 
+    def install_init_script(self, host):
+        if IMITATES_SYSTEMD:
+            host.run("cat >/etc/systemd/system/zookeeper.service", typed=ZOOKEEPER_UNIT)
+            return
+        # Java's management agent crashes on a machine with cgroup v1, of which the host shows nothing.
+        host.run(f"""cp {shlex.quote(str(cases.options.zookeeperd))}/etc/init.d/zookeeper /etc/init.d/
+            echo 'JAVA_OPTS="-XX:-UseContainerSupport -Xmx256m {" ".join(SHORT_RUN)}"' >/etc/default/zookeeper
+            update-rc.d zookeeper defaults; systemctl daemon-reload""")
+
     def start_zookeeper(self, writers_servers=PLAIN_SERVERS):
         missing.require("/usr/share/zookeeper/bin/zkServer.sh", "java", "ps")
         # ZooKeeper 3.8.0 does not reliably form an ensemble from names that resolve to 127.0.1.1, even with quorumListenOnAllIPs.
         members = "".join(f"server.{n}={self.hosts[name].addresses[0]}:2888:3888\n" for n, name in enumerate(FIRST, 1))
         for number, name in enumerate(FIRST, 1):
-            self.hosts[name].run("cat >/etc/systemd/system/zookeeper.service", typed=ZOOKEEPER_UNIT)
+            self.install_init_script(self.hosts[name])
             self.hosts[name].run(f"""cd /etc/zookeeper/conf
                 sed -i 's|^dataDir=.*|dataDir=/var/lib/zookeeper|' zoo.cfg; cat >>zoo.cfg; echo {number} >myid
                 install -d -o zookeeper -g zookeeper /var/{{lib,log}}/zookeeper; ln -s $PWD/myid /var/lib/zookeeper/
-                systemctl enable --now zookeeper""", typed=members)
+                systemctl start zookeeper""", typed=members)
         self.enter(f"export PADDOCK_SERVER={PLAIN_SERVERS}")
         for name in FIRST:
             self.shell(f"paddock -s {name}:2181 -t {TIMEOUT_S} wait-ready")
@@ -438,5 +456,7 @@ if __name__ == "__main__":
         cases.options.prometheus_path = f"{fetch('prometheus', '2.34.0')}:{fetch('promtool', '2')}"
     if is_selected(Upgrade):
         cases.options.previous = fetch("paddock", cases.options.commit)
+    if is_selected(Migration) and not IMITATES_SYSTEMD:
+        cases.options.zookeeperd = fetch("zookeeperd", "3.8.0")
     isolate()
     cases.run()

@@ -143,7 +143,7 @@ class EnsembleCase(cases.ServerCase):
         leader = self.hosts[self.wait_healthy(**members)]
         for host in {self.hosts[backup_host], leader}:
             host.run("systemctl start paddock-backup")
-        leader.run("systemctl crash paddockd")
+        leader.crash_server()
         self.check_writer()
         leader.run("systemctl start paddockd")
         self.wait_healthy(**members)
@@ -187,9 +187,10 @@ class Setup(EnsembleCase):
     def test_a_loopback_member_of_a_remote_server_does_not_get_the_login_of_a_profile(self):
         remote = "initLimit=10 syncLimit=5 standaloneEnabled=false 'server.1=0.0.0.0:2888:3888' 'server.2=127.0.0.1:2889:3889:observer;127.0.0.1:2181'"
         self.hosts["zk1"].run(f"printf '%s\\n' {remote} >>/etc/paddock/zoo.cfg; echo 1 >/var/lib/paddock/myid")
-        self.addCleanup(self.operator.run, "systemctl crash paddockd")
+        self.hosts["zk1"].run("systemctl start paddockd")
+        self.spawn(self.operator, "exec paddockd /etc/paddock/zoo.cfg", user="paddock")
         for name in ("zk1", "operator"):
-            self.hosts[name].run(f"systemctl start paddockd; paddock -t {TIMEOUT_S} ls /")
+            self.hosts[name].run(f"paddock -t {TIMEOUT_S} ls /")
         self.shell("umask 077; printf '%s\\n' server=zk1:2181 digest=ann password=secret >p")
         self.assertIn("digest: ann", self.shell("paddock --profile p whoami"))
         for host in ("localhost", "127.0.0.1", "0.0.0.0"):
@@ -211,7 +212,7 @@ class Setup(EnsembleCase):
         self.assertRegex(self.shell(install, code=1), "(?s)maxCnxns.*Correct /etc/paddock/zoo.cfg")
         server.run("sed -i s/=many/=500/ /etc/paddock/zoo.cfg")
         self.shell(install.replace("root@", "--no-start root@"))
-        server.run("systemctl is-active paddockd", code=1)
+        server.run("systemctl is-active paddockd", code=3)
         self.assertIn("started server 1", self.shell(install))
         self.wait_for("the server listens", lambda: "event=listening" in server.log(), TIMEOUT_S)
         self.assertIn("this host is server 1", self.shell("sh prod/servers/zk2/install.sh root@zk1", code=1))

@@ -106,7 +106,7 @@ class PrivateNodes(JobCase):
         self.start_curator()
         self.check_both("before")
         leader = self.hosts[self.wait_healthy()]
-        leader.run("systemctl crash paddockd")
+        leader.crash_server()
         self.check_both("during")
         leader.run("systemctl start paddockd")
         self.wait_healthy()
