@@ -68,7 +68,8 @@ else()
   list(APPEND lightly_optimized protocol_certs protocol_errands protocol_sasl server_admin server_admin_service server_recovery)
   list(REMOVE_ITEM lightly_optimized client_program_agent)  # it serves Consul's API
   paddock_optimize(O0 ${lightly_optimized})
-  paddock_split_unoptimized(server_main "/server/main/(commands/|ensemble/recovery_watch|program|serve|reload|etcd_metrics)")
+  paddock_split_unoptimized(server_main "/server/main/(commands/|ensemble/recovery_watch|program|serve|reload)")
+  paddock_split_unoptimized(server_etcd_adapter "/etcd_(admin_requests|metrics|overview)\\.cpp")
   paddock_split_unoptimized(client_program_bench "/(lock_load|report)\\.cpp" client_program_bench)
 endif()
 

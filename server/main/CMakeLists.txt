@@ -8,7 +8,7 @@ paddock_large_units(server_main)
 target_precompile_headers(server_main REUSE_FROM paddock_pch_asio)
 paddock_export_path(server_main PUBLIC server/main)
 paddock_link(server_main PUBLIC server/admin/service server/config/settings server/confinement server/discovery/port server/etcd
-  server/etcd_entry/start server/etcd/port server/inspect server/logging server/net server/peer_identity server/recovery server/replica
+  server/etcd_adapter server/etcd_entry/start server/etcd/port server/inspect server/logging server/net server/peer_identity server/recovery server/replica
   server/startup server/store server/system server/zookeeper/port)
 
 add_executable(paddockd main.cpp allocation.cpp)

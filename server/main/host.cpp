@@ -5,8 +5,6 @@
 #include <chrono>
 
 #include "server/logging/logger.h"
-#include "server/main/discovery_port.h"
-#include "server/main/etcd_port.h"
 #include "server/replica/tick_pace.h"
 #include "server/system/clock.h"
 #include "server/system/process.h"
@@ -17,7 +15,6 @@ namespace {
 
 constexpr int64_t kDrainMs = 5000;
 constexpr int64_t kPortDrainMs = 2000;
-constexpr int32_t kQuorumTimeoutMs = 1500;
 // In a row: among many clients, too, it happens that one append follows another.
 constexpr int kLoneAppends = 8;
 
@@ -30,7 +27,7 @@ std::chrono::milliseconds image_patience(const zab::EngineOptions& options) {
 
 Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Replica& replica,
            store::Store& store, const DiskWatchdog& watchdog, AuditLog* audit, history::HistoryStore* history,
-           const StartRecord& start, Random random)
+           const StartRecord& start, Random random, const MakePorts& make_ports)
     : io_(io),
       settings_(settings),
       replica_(replica),
@@ -57,17 +54,15 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
                 for (const auto& port : ports_) port->describe(report);
                 memory_->describe(report);
               }}) {
-  auto etcd = std::make_unique<EtcdPort>(io_threads_, settings.etcd, replica, [this] { step(); });
-  const int64_t sync_limit_ms = int64_t{settings.replica.engine.tick_ms} * settings.replica.engine.sync_limit_ticks;
-  memory_ = std::make_unique<MemoryGuard>(
-      MemoryGuard::Parts{io, replica, store, watchdog, sync_limit_ms, history, *etcd, [this] { step(); }, clients_,
-                         zookeeper_.service()});
+  ports_ = make_ports(admin_.hooks(), io_threads_);
+  std::vector<PortMemory*> port_memory;
+  for (const auto& port : ports_) {
+    if (PortMemory* const memory = port->memory()) port_memory.push_back(memory);
+    if (const PortMembers* const members = port->members())
+      members_.emplace(*members, *peers_, settings.store.data_dir);
+  }
+  memory_ = std::make_unique<MemoryGuard>(admin_.hooks().parts, std::move(port_memory));
   memory_->set_limit(settings.configured_memory_bytes);
-  admin_.accept_imports(etcd->service());
-  etcd->serve_metrics({io, replica.engine(), store, peers_.get(), std::max(settings.replica.engine.stall_ms, kQuorumTimeoutMs)});
-  if (settings.replica.engine.member_changes) members_.emplace(etcd->service(), *peers_, settings.store.data_dir);
-  ports_.push_back(std::move(etcd));
-  ports_.push_back(make_discovery_port(io, settings_, replica, [this] { step(); }));
   if (peers_ && settings.replica.engine.reconfig_enabled)
     reconfiguration_.emplace(io, settings_, clients_, *peers_);
   if (peers_ && !settings_.peers->oracle_path.empty()) {

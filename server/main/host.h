@@ -42,9 +42,13 @@ namespace paddock {
 
 class Host {
  public:
+  using Ports = std::vector<std::unique_ptr<FrontEndPort>>;
+  using MakePorts = std::function<Ports(AdminHooks&, net::IoThreads&)>;  // the constructor calls it
+
   // `audit`, `history`: null if there is none.
   Host(boost::asio::io_context& io, const Settings& settings, replica::Replica& replica, store::Store& store,
-       const DiskWatchdog& watchdog, AuditLog* audit, history::HistoryStore* history, const StartRecord& start, Random random);
+       const DiskWatchdog& watchdog, AuditLog* audit, history::HistoryStore* history,
+       const StartRecord& start, Random random, const MakePorts& make_ports);
 
   // Applies the part of the recovered log that is not in memory. Call it before start().
   Status replay();
@@ -121,7 +125,7 @@ class Host {
   bool turn_posted_ = false;
   std::optional<Instant> port_drain_deadline_;  // the ports of the front ends drain first,
   std::optional<Instant> drain_deadline_;       // and then the replica
-  std::vector<std::unique_ptr<FrontEndPort>> ports_;
+  Ports ports_;
   std::unique_ptr<MemoryGuard> memory_;
   AdminService admin_;  // last, so that its threads stop first
 };

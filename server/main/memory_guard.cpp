@@ -29,7 +29,8 @@ int64_t memory_of(const znode::Tree& tree) {
 
 }  // namespace
 
-MemoryGuard::MemoryGuard(Parts parts) : parts_(std::move(parts)), timer_(parts_.io) {}
+MemoryGuard::MemoryGuard(ServerParts parts, std::vector<PortMemory*> ports)
+    : parts_(std::move(parts)), ports_(std::move(ports)), timer_(parts_.io) {}
 
 void MemoryGuard::describe(reports::ServerReport& report) const {
   if (const int64_t limit = gauge_.enforced_limit_bytes(); limit > 0)
@@ -44,7 +45,7 @@ void MemoryGuard::describe(reports::ServerReport& report) const {
 }
 
 void MemoryGuard::begin_batch(Now now, size_t delta_disk_bytes) {
-  if (parts_.etcd.has_port()) follow_etcd();
+  follow_ports();
   measure(now.monotonic);
   size_deltas(delta_disk_bytes);
   bool is_history_behind = false;
@@ -89,7 +90,9 @@ void MemoryGuard::size_deltas(size_t disk_bytes) {
 
 // The engine sees only a hung log. The checkpoint can be on another disk.
 void MemoryGuard::tick() {
-  is_stuck_ = delays_writes_ && parts_.watchdog.longest_wait().ms > parts_.sync_limit_ms;
+  const zab::EngineOptions& engine = parts_.settings.replica.engine;
+  is_stuck_ = delays_writes_ &&
+              parts_.disk_watchdog.longest_wait().ms > int64_t{engine.tick_ms} * engine.sync_limit_ticks;
   if (is_stuck_ && !backlog_.has_log()) parts_.replica.engine().transfer_leadership();
 }
 
@@ -101,19 +104,25 @@ bool MemoryGuard::is_overrun() const {
   return is_stuck_ || (bytes - std::min(bytes, backlog_.largest_delta_bytes())) / 2 > max_backlog_bytes_;
 }
 
-void MemoryGuard::follow_etcd() {
-  const size_t bytes = parts_.etcd.service().buffered_bytes();
-  gauge_.note_written(bytes - std::min(bytes, etcd_bytes_));
-  etcd_bytes_ = bytes;
-  for (const std::string& address : parts_.etcd.take_refused())
-    parts_.zookeeper.client_refused({znode::OwnLimit::memory, gauge_.limit_bytes() >> 20}, address);
+void MemoryGuard::follow_ports() {
+  size_t bytes = 0;
+  has_keyspace_ = false;
+  for (PortMemory* const port : ports_) {
+    const PortMemory::Use use = port->take_use();
+    has_keyspace_ = has_keyspace_ || use.has_keyspace;
+    bytes += use.buffered_bytes;
+    for (const std::string& address : use.refused)
+      parts_.zookeeper.client_refused({znode::OwnLimit::memory, gauge_.limit_bytes() >> 20}, address);
+  }
+  if (bytes > port_bytes_) gauge_.note_written(bytes - port_bytes_);
+  port_bytes_ = bytes;
 }
 
 void MemoryGuard::measure(Instant now) {
   const size_t history_bytes = parts_.history != nullptr ? parts_.history->memory_bytes() : 0;
   const znode::Tree& tree = parts_.replica.state().tree();
-  const MemoryGauge::Contents contents{memory_of(tree), static_cast<int64_t>(history_bytes),
-                                       parts_.etcd.has_keyspace(), reserve_for_ephemerals(tree),
+  const MemoryGauge::Contents contents{memory_of(tree), static_cast<int64_t>(history_bytes), has_keyspace_,
+                                       reserve_for_ephemerals(tree),
                                        static_cast<int64_t>(parts_.zookeeper.watch_bytes())};
   if (!gauge_.update(now, contents)) return;
   max_backlog_bytes_ = MemoryBudget(gauge_.enforced_limit_bytes()).disk_backlog;
@@ -131,14 +140,14 @@ void MemoryGuard::share_free_memory() {
   const int64_t limit = gauge_.limit_bytes();
   const int64_t socket_bytes = gauge_.socket_bytes();
   const size_t buffer_bytes = buffer_budget(limit, gauge_.data_bytes() + socket_bytes);
-  parts_.etcd.note_memory({gauge_.data_bytes(), limit, buffer_bytes}, socket_bytes);
+  for (PortMemory* const port : ports_)
+    port->note_memory(gauge_.data_bytes(), socket_bytes, limit, buffer_bytes);
   http::HttpServer::limit_responses(buffer_bytes);
   parts_.clients.limit_uploads(upload_room(limit, gauge_.committed_bytes() + socket_bytes));
 
   const size_t response_bytes = parts_.clients.response_bytes();
   const int64_t other_bytes = gauge_.data_bytes() + socket_bytes - static_cast<int64_t>(response_bytes);
-  const size_t ceiling =
-      response_ceiling(gauge_.enforced_limit_bytes(), other_bytes, parts_.etcd.has_keyspace());
+  const size_t ceiling = response_ceiling(gauge_.enforced_limit_bytes(), other_bytes, has_keyspace_);
   parts_.clients.limit_responses(response_budget(limit, other_bytes), ceiling);
   parts_.zookeeper.limit_changed_values(ceiling > 0 ? ceiling : SIZE_MAX);
 

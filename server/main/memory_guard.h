@@ -14,41 +14,23 @@
 //    stops reading. The other servers then continue, and its clients move to them.
 #pragma once
 
-#include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstdint>
-#include <functional>
 #include <optional>
+#include <vector>
 
-#include "server/admin/service/disk_watchdog.h"
-#include "server/history/history_store.h"
-#include "server/main/etcd_port.h"
+#include "server/admin/service/server_parts.h"
+#include "server/main/front_end_port.h"
 #include "server/main/tree_compactor.h"
-#include "server/net/clients/client_server.h"
-#include "server/replica/replica.h"
-#include "server/store/store.h"
 #include "server/system/memory_budget.h"
 #include "server/system/memory_gauge.h"
-#include "server/zookeeper/service.h"
 
 namespace paddock {
 
 class MemoryGuard {
  public:
-  // All must outlive the guard.
-  struct Parts {
-    boost::asio::io_context& io;
-    replica::Replica& replica;
-    const store::Store& store;
-    const DiskWatchdog& watchdog;
-    int64_t sync_limit_ms;
-    history::HistoryStore* history;  // null: there is none
-    EtcdPort& etcd;
-    std::function<void()> step;
-    net::ClientServer& clients;
-    zookeeper::Service& zookeeper;
-  };
-  explicit MemoryGuard(Parts parts);
+  // What they refer to must outlive the guard.
+  MemoryGuard(ServerParts parts, std::vector<PortMemory*> ports);
 
   // See MemoryGauge::set_configured_limit(). It applies from the next batch.
   void set_limit(int64_t bytes) { gauge_.set_configured_limit(bytes); }
@@ -68,7 +50,7 @@ class MemoryGuard {
   void describe(reports::ServerReport& report) const;
 
  private:
-  void follow_etcd();
+  void follow_ports();
   void measure(Instant now);
   void share_free_memory();
   void size_deltas(size_t disk_bytes);
@@ -78,13 +60,15 @@ class MemoryGuard {
   void pace_writes(bool is_history_behind, Now now);
   void arm_timer();
 
-  const Parts parts_;
+  const ServerParts parts_;
+  const std::vector<PortMemory*> ports_;
   MemoryGauge gauge_{MemoryGauge::this_process()};
   TreeCompactor compactor_{parts_.io, parts_.replica};
   DiskBacklog backlog_;
   size_t max_backlog_bytes_ = SIZE_MAX;
   size_t delta_memory_bytes_ = 0;  // the largest delta for which the memory has room
-  size_t etcd_bytes_ = 0;          // its buffers, at the last batch
+  size_t port_bytes_ = 0;          // their buffers, at the last batch
+  bool has_keyspace_ = false;      // likewise
   size_t sampled_ephemerals_ = 0;
   size_t mean_path_bytes_ = 0;  // of those
   bool delays_writes_ = false;

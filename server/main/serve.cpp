@@ -20,10 +20,12 @@
 #include "server/config/config.h"
 #include "server/config/settings/settings.h"
 #include "server/confinement/confinement.h"
+#include "server/etcd_adapter/etcd_port.h"
 #include "server/etcd_entry/start/etcd_files.h"
 #include "server/etcd_entry/start/etcd_membership.h"
 #include "server/logging/logger.h"
 #include "server/main/commands/dev_command.h"
+#include "server/main/discovery_port.h"
 #include "server/main/ensemble/directory_watch.h"
 #include "server/main/ensemble/empty_member_watch.h"
 #include "server/main/ensemble/recovery_watch.h"
@@ -243,6 +245,14 @@ void announce_once_serving(boost::asio::steady_timer& timer, const replica::Repl
   });
 }
 
+Host::Ports make_ports(AdminHooks& admin, net::IoThreads& threads) {
+  const ServerParts& parts = admin.parts;
+  Host::Ports ports;
+  ports.push_back(std::make_unique<EtcdPort>(admin, threads));
+  ports.push_back(make_discovery_port(parts.io, parts.settings, parts.replica, parts.step));
+  return ports;
+}
+
 // One run of the server, from its start to a shutdown or a restart within the process.
 struct Run {
   boost::asio::io_context& io;
@@ -384,7 +394,8 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   const std::unique_ptr<history::HistoryStore> history =
       keep_history(std::move(files), settings.znode, std::move(history_events));
   EmptyMemberWatch empty_member(replica.engine(), empty_member_options(settings, origin, audit));
-  Host loop(io, settings, replica, *run.store, run.watchdog, audit, history.get(), run.start, Random(seed()));
+  Host loop(io, settings, replica, *run.store, run.watchdog, audit, history.get(), run.start, Random(seed()),
+            make_ports);
   run.host = &loop;
   if (!run.awaits_disk) loop.set_empty_member_watch(empty_member);
   if (origin.is_new_etcd_member) {

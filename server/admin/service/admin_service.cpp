@@ -4,9 +4,6 @@
 
 #include "protocol/errands/errands.h"
 #include "server/admin/four_letter_words.h"
-#include "server/admin/service/etcd_import_requests.h"
-#include "server/admin/service/etcd_overview.h"
-#include "server/admin/service/etcd_undo_requests.h"
 #include "server/admin/service/http_endpoints.h"
 #include "server/admin/session_reports.h"
 #include "server/system/clock.h"
@@ -14,15 +11,6 @@
 #include "server/zookeeper/operators/operator_questions.h"
 
 namespace paddock {
-namespace {
-
-std::vector<std::string> store_directories(const store::StoreOptions& options) {
-  std::vector<std::string> directories{options.data_dir};
-  if (!options.data_log_dir.empty()) directories.push_back(options.data_log_dir);
-  return directories;
-}
-
-}  // namespace
 
 struct AdminService::Impl {
   explicit Impl(ServerParts given) : parts(std::move(given)) {}
@@ -33,10 +21,8 @@ struct AdminService::Impl {
     if (zookeeper::find_server_command(request.command) == nullptr)
       return reply(admin::refusal_of("this server does not know the command " + request.command));
     const admin::Caller caller = caller_of(request.who);
-    if (etcd_imports && request.command == etcd_snapshot::kImportCommand)
-      return etcd_imports->take(request, caller);
-    if (etcd_undos && request.command == etcd_snapshot::kUndoCommand)
-      return etcd_undos->take(request, caller);
+    if (const auto added = hooks.commands.find(request.command); added != hooks.commands.end())
+      return added->second(request, caller);
     const auto target = admin::target_of(request.parameters);
     if (target && request.command == "sessions")
       return reply(admin::report_sessions(server, *target, caller, ConnectionId{request.ticket.client}));
@@ -60,11 +46,9 @@ struct AdminService::Impl {
   Telemetry telemetry{parts};
   LiveSnapshot snapshot{parts.io, parts.replica, parts.store, parts.step};
   SnapshotRestore restore{parts.io, parts.replica, parts.settings.clients.max_frame,
-                          store_directories(parts.settings.store), parts.step};
+                          parts.store_directories(), parts.step};
   LocalServer server{parts, telemetry, restore.counters()};
-  std::optional<EtcdImportRequests> etcd_imports;
-  std::optional<EtcdUndoRequests> etcd_undos;
-  std::optional<EtcdOverview> etcd_overview;
+  AdminHooks hooks{parts, server, restore};
   admin::FourLetterWords words{parts.settings.four_letter_whitelist, parts.settings.read_only_mode,
                                std::string(zookeeper_version()), server};
   ConsoleSessions console_sessions{parts.io, parts.zookeeper, parts.step};
@@ -83,16 +67,11 @@ void AdminService::start() {
   if (!settings.commands && !settings.metrics && !settings.secure_metrics) return;
   self.http.emplace(self.parts.io, settings,
                     HttpEndpoints::Backends{self.server, self.words.trace_mask(), self.snapshot, self.restore,
-                                            self.console_sessions, self.queries,
-                                            self.etcd_overview ? &*self.etcd_overview : nullptr});
+                                            self.console_sessions, self.queries, self.hooks.etcd_view});
 }
 
-void AdminService::accept_imports(const etcd::Service& service) {
-  Impl& self = *impl_;
-  self.restore.accept_keyspaces(importer_of(service).restore());
-  self.etcd_undos.emplace(self.parts, self.server, service);
-  if (self.parts.settings.etcd.port) self.etcd_overview.emplace(self.parts, self.server, service);
-  self.etcd_imports.emplace(self.parts, self.server, service, store_directories(self.parts.settings.store));
+AdminHooks& AdminService::hooks() {
+  return impl_->hooks;
 }
 
 void AdminService::tick(Now now) {

@@ -8,19 +8,32 @@
 // and send it.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "server/admin/server_view.h"
 #include "server/admin/service/server_parts.h"
 #include "server/admin/service/telemetry.h"
+#include "server/http/messages.h"
 
 namespace paddock {
 
-namespace etcd {
-class Service;
-}
+class SnapshotRestore;
+
+// What the ports of the front ends use of the admin service, and what they add to it before it starts.
+struct AdminHooks {
+  const ServerParts& parts;
+  const admin::ServerView& view;
+  SnapshotRestore& restore;
+  // Each takes one command's requests from the client port, and replies through ServerParts::reply().
+  std::map<std::string_view, std::function<void(const replica::AdminRequest&, const admin::Caller&)>>
+      commands = {};
+  std::function<http::AnswerMaker(const http::Request&)> etcd_view = {};  // answers /console/etcd
+};
 
 class AdminService {
  public:
@@ -33,8 +46,7 @@ class AdminService {
   void start();
   // The number of the admin port, or 0 while it is closed.
   uint16_t port() const;
-  // Serves `paddock etcd import`. `service` must outlive the last call of take().
-  void accept_imports(const etcd::Service& service);
+  AdminHooks& hooks();
   void tick(Now now);
   // See ScrubService::finish().
   void finish();

@@ -80,7 +80,7 @@ struct Console::Stream {
 };
 
 Console::Console(boost::asio::io_context& loop, const AdminSettings& settings, const admin::ServerView& view,
-                 ConsoleSessions& sessions, ClusterQueries& queries, EtcdOverview* etcd,
+                 ConsoleSessions& sessions, ClusterQueries& queries, const View& etcd,
                  std::optional<net::TlsOptions> tls)
     : loop_(loop),
       settings_(settings),
@@ -115,7 +115,7 @@ void Console::answer(const http::Request& request, const http::Reply& reply) {
   if (path == kPicture) return boost::asio::post(io_, [this, reply] { waiting_.push_back(reply); });
   if (path == kSetup) return reply([text = setup_] { return console::answer_with(text); });
   if (path == kEtcdView && etcd_ != nullptr)
-    return boost::asio::post(loop_, [this, request, reply] { reply(etcd_->answer(request)); });
+    return boost::asio::post(loop_, [this, request, reply] { reply(etcd_(request)); });
   if (path.starts_with(kQuestions)) return answer_question(request, reply);
   reply([name = path.substr(kFolder.size())] { return console::page_answer(name); });
 }

@@ -18,6 +18,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -29,7 +30,6 @@
 #include "server/admin/server_view.h"
 #include "server/admin/service/cluster_queries.h"
 #include "server/admin/service/console_sessions.h"
-#include "server/admin/service/etcd_overview.h"
 #include "server/config/settings/admin_settings.h"
 #include "server/console/status_json.h"
 #include "server/http/http_server.h"
@@ -40,9 +40,11 @@ class Console {
  public:
   static constexpr size_t kMaxStreams = 16;
 
-  // All references and `etcd` must outlive it. `etcd` is null if there is no etcd port.
+  using View = std::function<http::AnswerMaker(const http::Request&)>;
+
+  // All references must outlive it. `etcd` is empty if there is no etcd port.
   Console(boost::asio::io_context& loop, const AdminSettings& settings, const admin::ServerView& view,
-          ConsoleSessions& sessions, ClusterQueries& queries, EtcdOverview* etcd,
+          ConsoleSessions& sessions, ClusterQueries& queries, const View& etcd,
           std::optional<net::TlsOptions> tls);
   ~Console();
   Console(const Console&) = delete;
@@ -90,7 +92,7 @@ class Console {
   const admin::ServerView& view_;
   ConsoleSessions& sessions_;
   ClusterQueries& queries_;
-  EtcdOverview* const etcd_;
+  const View etcd_;
   const std::string setup_;
   const std::optional<net::TlsOptions> tls_;
 

@@ -33,7 +33,7 @@ class HttpEndpoints {
     SnapshotRestore& restore;
     ConsoleSessions& console_sessions;
     ClusterQueries& queries;
-    EtcdOverview* etcd;  // null: there is no etcd port
+    Console::View etcd;  // empty: there is no etcd port
   };
 
   // Opens the ports.

@@ -1,5 +1,5 @@
-// The parts of a running server that the admin service observes. The host owns them all, and they outlive the
-// service. Threads: the loop thread only.
+// The parts of a running server that the admin service, the ports of the front ends and the memory guard use.
+// The host owns them all. Threads: the loop thread only.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -71,6 +71,11 @@ struct ServerParts {
   std::function<void(std::vector<admin::Metric>&)> add_front_end_metrics;
   std::function<void(reports::ServerReport&)> describe_front_ends;
 
+  std::vector<std::string> store_directories() const {
+    std::vector<std::string> directories{settings.store.data_dir};
+    if (!settings.store.data_log_dir.empty()) directories.push_back(settings.store.data_log_dir);
+    return directories;
+  }
   // Replies to a client or to another server. A step must follow.
   void reply(const replica::AdminTicket& ticket, std::string body) const {
     if (ticket.query != 0) return replica.reply_to_server(ticket.query, body);

@@ -9,13 +9,13 @@
 
 namespace paddock {
 
-MemberWatch::MemberWatch(const etcd::Service& service, Peers& peers, const std::string& data_dir)
-    : service_(service), peers_(peers), marker_(etcd_entry::entry_files(data_dir).removed()) {
+MemberWatch::MemberWatch(const PortMembers& port, Peers& peers, const std::string& data_dir)
+    : port_(port), peers_(peers), marker_(etcd_entry::entry_files(data_dir).removed()) {
   peers_.set_directory_source([this] { return zab::encode_directory(refresh()); });
 }
 
 zab::MemberDirectory MemberWatch::refresh() {
-  zab::MemberDirectory directory = service_.directory();
+  zab::MemberDirectory directory = port_.directory();
   is_alone_ =
       directory.committed.members.size() == 1 && directory.joining.members.empty() && directory.is_leader;
   if (directory.joining == joining_) return directory;
@@ -31,7 +31,7 @@ zab::MemberDirectory MemberWatch::refresh() {
 
 bool MemberWatch::tick() {
   refresh();
-  if (is_removed_ || !service_.is_removed()) return false;
+  if (is_removed_ || !port_.is_removed()) return false;
   is_removed_ = true;
   logging::warn("etcd_member_removed",
                 {{"remark", "the member has been permanently removed from the cluster"}});

@@ -6,15 +6,15 @@
 
 #include <string>
 
-#include "server/etcd/service.h"
 #include "server/main/ensemble/peers.h"
+#include "server/main/front_end_port.h"
 
 namespace paddock {
 
 class MemberWatch {
  public:
-  // `service` and `peers` must outlive it.
-  MemberWatch(const etcd::Service& service, Peers& peers, const std::string& data_dir);
+  // `port` and `peers` must outlive it.
+  MemberWatch(const PortMembers& port, Peers& peers, const std::string& data_dir);
   MemberWatch(const MemberWatch&) = delete;
   MemberWatch& operator=(const MemberWatch&) = delete;
 
@@ -26,7 +26,7 @@ class MemberWatch {
  private:
   zab::MemberDirectory refresh();
 
-  const etcd::Service& service_;
+  const PortMembers& port_;
   Peers& peers_;
   const std::string marker_;
   zab::Membership joining_;

@@ -1,5 +1,6 @@
-// EtcdPort: joins the etcd service to its port, and runs the service's background jobs. The service exists on
-// every server, because any server may become the leader. The port exists only if it is configured.
+// EtcdPort: joins the etcd service to its port and to the admin service, and runs its background jobs. The
+// service exists on every server, because any server may become the leader. The port exists only if it is
+// configured.
 //
 // Owner: Host, which destroys it before the I/O threads. Threads: the loop thread.
 #pragma once
@@ -11,30 +12,22 @@
 #include <string>
 #include <vector>
 
+#include "server/admin/service/admin_service.h"
 #include "server/etcd/auth/authentication.h"
 #include "server/etcd/port/server.h"
 #include "server/etcd/service.h"
-#include "server/main/etcd_metrics.h"
+#include "server/etcd_adapter/etcd_admin_requests.h"
+#include "server/etcd_adapter/etcd_metrics.h"
+#include "server/etcd_adapter/etcd_overview.h"
 #include "server/main/front_end_port.h"
-#include "server/replica/replica.h"
 
 namespace paddock {
 
-class EtcdPort final : public FrontEndPort {
+class EtcdPort final : public FrontEndPort, private PortMemory, private PortMembers {
  public:
-  EtcdPort(net::IoThreads& threads, const EtcdSettings& settings, replica::Replica& replica,
-           std::function<void()> step);
+  // Call it before AdminService::start(). Only the destructor may run after that service is destroyed.
+  EtcdPort(AdminHooks& admin, net::IoThreads& threads);
   ~EtcdPort() override;
-
-  etcd::Service& service() { return service_; }
-  bool has_keyspace() const;
-  bool has_port() const { return server_.has_value(); }
-  // The client address of each refusal for lack of memory since the last call.
-  std::vector<std::string> take_refused();
-  // Call it after each measurement.
-  void note_memory(etcd::MemoryUse use, int64_t socket_bytes);
-  // Must be called before start().
-  void serve_metrics(const EtcdMetrics::Sources& sources);
 
   Status start() override;
   void flush() override;
@@ -43,6 +36,8 @@ class EtcdPort final : public FrontEndPort {
   void adjust(const Settings& settings) override;
   void add_metrics(std::vector<admin::Metric>& metrics) const override;
   void describe(reports::ServerReport& report) const override;
+  PortMemory* memory() override { return this; }
+  const PortMembers* members() const override { return settings_.service.member_changes ? this : nullptr; }
 
  private:
   struct JobResult {
@@ -50,19 +45,27 @@ class EtcdPort final : public FrontEndPort {
     std::string value;
   };
 
+  Use take_use() override;
+  void note_memory(int64_t data_bytes, int64_t socket_bytes, int64_t limit_bytes,
+                   size_t buffer_bytes) override;
+  zab::MemberDirectory directory() const override { return service_.directory(); }
+  bool is_removed() const override { return service_.is_removed(); }
+
   void log_changes();
   void log_limited_logins();
   void run_in_background(etcd::Job job);
 
   const std::function<void()> step_;
-  const std::string client_url_;
+  const EtcdSettings& settings_;  // as at the start
   etcd::Service service_;
   etcd::Authentication& authentication_;
   int64_t max_auth_failures_;
   int64_t logged_limited_logins_ = 0;
   Instant next_login_warning_;
   std::optional<etcd::port::Server> server_;
-  std::unique_ptr<EtcdMetrics> metrics_;  // if there is a port
+  std::optional<EtcdMetrics> metrics_;  // if there is a port
+  EtcdAdminRequests admin_requests_;
+  std::optional<EtcdOverview> overview_;  // if there is a port
   bool stopping_ = false;
   std::string logged_problem_;
   bool was_ready_ = false;

@@ -2,7 +2,7 @@
 // exceeds the limit of the client port. It holds the fragments of one request. A first fragment displaces
 // them, and their sender is told to send its request again.
 //
-// Owner: EtcdImportRequests or EtcdUndoRequests. Threads: the loop thread.
+// Owner: EtcdAdminRequests. Threads: the loop thread.
 //
 // `Reply` is ImportReply or UndoReply.
 #pragma once

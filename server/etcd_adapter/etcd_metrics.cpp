@@ -1,7 +1,8 @@
-#include "server/main/etcd_metrics.h"
+#include "server/etcd_adapter/etcd_metrics.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,8 @@
 
 namespace paddock {
 namespace {
+
+constexpr int32_t kQuorumTimeoutMs = 1500;
 
 // The figures of one moment.
 struct EtcdFigures {
@@ -139,9 +142,6 @@ class EtcdPage {
 
 }  // namespace
 
-EtcdMetrics::EtcdMetrics(const Sources& sources, etcd::Service& service, std::function<void()> step)
-    : sources_(sources), service_(service), step_(std::move(step)), errands_(sources.loop.get_executor()) {}
-
 bool EtcdMetrics::intercept(const etcd::CallEvent& event, Instant now) {
   calls_.observe(event, now);
   if (event.kind == etcd::CallEvent::Kind::cancel) {
@@ -170,17 +170,20 @@ void EtcdMetrics::format_page() {
   const auto figures = std::make_shared<EtcdFigures>();
   figures->server = service_.server();
   // A role outlasts a silent quorum by up to syncLimit, but alerts expect etcd's election timeout.
-  const std::optional<Instant> confirmed = sources_.engine.status().confirmed_at();
-  if (confirmed && now().monotonic > confirmed->plus_ms(sources_.quorum_timeout_ms))
+  // A leader that no quorum has confirmed for this long counts as none.
+  const int32_t quorum_timeout_ms = std::max(parts_.settings.replica.engine.stall_ms, kQuorumTimeoutMs);
+  const std::optional<Instant> confirmed = parts_.replica.engine().status().confirmed_at();
+  if (confirmed && now().monotonic > confirmed->plus_ms(quorum_timeout_ms))
     figures->server.has_leader = figures->server.is_leader = false;
-  figures->is_learner = !sources_.engine.status().configs().committed().is_voter(figures->server.self);
+  figures->is_learner =
+      !parts_.replica.engine().status().configs().committed().is_voter(figures->server.self);
   figures->leader_changes = leader_changes_;
   figures->stats = service_.stats();
   figures->calls = calls_.totals();
-  figures->log_syncs_us = sources_.store.sync_times();
-  figures->checkpoint_writes_us = sources_.store.checkpoint_times();
-  if (sources_.peers != nullptr) figures->traffic = sources_.peers->traffic();
-  figures->peers = sources_.engine.status().metrics().peers;
+  figures->log_syncs_us = parts_.store.sync_times();
+  figures->checkpoint_writes_us = parts_.store.checkpoint_times();
+  if (parts_.peers != nullptr) figures->traffic = parts_.peers->traffic();
+  figures->peers = parts_.replica.engine().status().metrics().peers;
   using Answer = errands::Errands::Answer;
   errands_.run([figures]() -> Answer { return std::optional(EtcdPage(*figures).text()); },
                [this](const Answer& page) { answer(page); });
@@ -200,7 +203,7 @@ void EtcdMetrics::answer(const errands::Errands::Answer& page) {
       outbox.finish(call);
     }
   }
-  step_();
+  parts_.step();
 }
 
 }  // namespace paddock

@@ -1,4 +1,4 @@
-#include "server/main/etcd_port.h"
+#include "server/etcd_adapter/etcd_port.h"
 
 #include <openssl/rand.h>
 
@@ -45,20 +45,20 @@ etcd::Authentication& authentication_of(const etcd::Service& service) {
 
 }  // namespace
 
-EtcdPort::EtcdPort(net::IoThreads& threads, const EtcdSettings& settings, replica::Replica& replica,
-                   std::function<void()> step)
-    : step_(std::move(step)),
-      client_url_(settings.service.client_url),
-      service_(with_secure_random(settings.service), seeded_random()),
+EtcdPort::EtcdPort(AdminHooks& admin, net::IoThreads& threads)
+    : step_(admin.parts.step),
+      settings_(admin.parts.settings.etcd),
+      service_(with_secure_random(settings_.service), seeded_random()),
       authentication_(authentication_of(service_)),
-      max_auth_failures_(settings.service.max_auth_failures),
+      max_auth_failures_(settings_.service.max_auth_failures),
+      admin_requests_(admin, service_),
       job_results_(std::make_shared<net::Mailbox<JobResult>>(
           threads.loop(), threads.loop(), [this](std::vector<JobResult>& results) {
             for (JobResult& result : results) service_.job_done(result.id, std::move(result.value), now());
             step_();
           })) {
-  replica.attach(replica::FrontEndId::etcd, service_.front_end());
-  if (!settings.port) return;
+  admin.parts.replica.attach(replica::FrontEndId::etcd, service_.front_end());
+  if (!settings_.port) return;
   const auto on_events = [this](std::vector<etcd::CallEvent>& events) {
     const Now received = now();
     for (etcd::CallEvent& event : events) {
@@ -66,9 +66,12 @@ EtcdPort::EtcdPort(net::IoThreads& threads, const EtcdSettings& settings, replic
     }
     step_();
   };
-  server_.emplace(threads, *settings.port, on_events, [](std::string_view text) {
+  server_.emplace(threads, *settings_.port, on_events, [](std::string_view text) {
     logging::warn("etcd_client", {{"remark", text}});
   });
+  metrics_.emplace(admin.parts, service_);
+  overview_.emplace(admin.parts, admin.view, service_);
+  admin.etcd_view = [this](const http::Request& request) { return overview_->answer(request); };
 }
 
 EtcdPort::~EtcdPort() {
@@ -77,14 +80,10 @@ EtcdPort::~EtcdPort() {
   job_threads_.clear();
 }
 
-void EtcdPort::serve_metrics(const EtcdMetrics::Sources& sources) {
-  if (server_) metrics_ = std::make_unique<EtcdMetrics>(sources, service_, step_);
-}
-
 Status EtcdPort::start() {
   if (!server_) return ok_status();
   if (auto listening = listen_patiently([this] { return server_->listen(); }); !listening) return listening;
-  logging::info("etcd_listening", {{"port", server_->port()}, {"url", client_url_}});
+  logging::info("etcd_listening", {{"port", server_->port()}, {"url", settings_.service.client_url}});
   return ok_status();
 }
 
@@ -98,23 +97,21 @@ void EtcdPort::flush() {
   server_->set_draining(stopping_ || service_.is_drained());
 }
 
-bool EtcdPort::has_keyspace() const {
-  return service_.store().has_root();
+PortMemory::Use EtcdPort::take_use() {
+  if (!server_) return {service_.store().has_root()};
+  Use use{service_.store().has_root(), service_.buffered_bytes(), service_.take_refused()};
+  for (std::string& address : server_->take_refused()) use.refused.push_back(std::move(address));
+  return use;
 }
 
-void EtcdPort::note_memory(etcd::MemoryUse use, int64_t socket_bytes) {
-  if (!has_keyspace()) return;
+void EtcdPort::note_memory(int64_t data_bytes, int64_t socket_bytes, int64_t limit_bytes,
+                           size_t buffer_bytes) {
+  if (!service_.store().has_root()) return;
+  const etcd::MemoryUse use{data_bytes, limit_bytes, buffer_bytes};
   if (server_) server_->limit_memory(use.buffer_bytes, use.room_below(memory_levels::kUploads), socket_bytes);
   const bool is_near = service_.note_memory(use);
   if (!std::exchange(was_near_memory_limit_, is_near) && is_near)
     logging::warn("etcd_memory_limit", {{"bytes", use.resident_bytes}, {"limit", use.limit_bytes}});
-}
-
-std::vector<std::string> EtcdPort::take_refused() {
-  std::vector<std::string> addresses = service_.take_refused();
-  if (!server_) return addresses;
-  for (std::string& address : server_->take_refused()) addresses.push_back(std::move(address));
-  return addresses;
 }
 
 void EtcdPort::log_changes() {

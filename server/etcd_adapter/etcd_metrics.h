@@ -8,8 +8,6 @@
 // 2. At most one page is being formatted. Scrapes that arrive meanwhile share the next one.
 #pragma once
 
-#include <boost/asio/io_context.hpp>
-#include <functional>
 #include <set>
 
 #include "protocol/errands/errands.h"
@@ -21,16 +19,9 @@ namespace paddock {
 
 class EtcdMetrics {
  public:
-  struct Sources {
-    boost::asio::io_context& loop;
-    const zab::Engine& engine;
-    const store::Store& store;
-    const PeerStatus* peers;    // null: standalone
-    int64_t quorum_timeout_ms;  // a leader that no quorum has confirmed for this long counts as none
-  };
-
-  // The sources and the service must outlive it. `step` makes the host send the service's outbox.
-  EtcdMetrics(const Sources& sources, etcd::Service& service, std::function<void()> step);
+  // Both must outlive its use.
+  EtcdMetrics(const ServerParts& parts, etcd::Service& service)
+      : parts_(parts), service_(service), errands_(parts.io.get_executor()) {}
   EtcdMetrics(const EtcdMetrics&) = delete;
   EtcdMetrics& operator=(const EtcdMetrics&) = delete;
 
@@ -43,9 +34,8 @@ class EtcdMetrics {
   void format_page();
   void answer(const errands::Errands::Answer& page);
 
-  const Sources sources_;
+  const ServerParts& parts_;
   etcd::Service& service_;
-  const std::function<void()> step_;
   etcd::CallCounters calls_;
   ServerId leader_{-1};
   int64_t leader_changes_ = 0;

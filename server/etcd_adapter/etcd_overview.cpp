@@ -1,4 +1,4 @@
-#include "server/admin/service/etcd_overview.h"
+#include "server/etcd_adapter/etcd_overview.h"
 
 #include <algorithm>
 #include <string>

@@ -1,6 +1,6 @@
 // EtcdOverview: the data of the web console's etcd view, at /console/etcd (docs/monitoring.md).
 //
-// Owner: AdminService. Threads: the loop thread. The responses are formatted on the HTTP server's thread.
+// Owner: EtcdPort. Threads: the loop thread. The responses are formatted on the HTTP server's thread.
 //
 // Invariants
 // 1. A response has key names only if its caller could read every key through the etcd port or a snapshot,
