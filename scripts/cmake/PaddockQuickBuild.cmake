@@ -73,6 +73,10 @@ else()
   paddock_split_unoptimized(client_program_bench "/(lock_load|report)\\.cpp" client_program_bench)
 endif()
 
+# The console sorts directories of 200,000 names, which takes seconds without optimization.
+set_source_files_properties("${CMAKE_SOURCE_DIR}/server/console/name_order.cpp" TARGET_DIRECTORY server_console PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS -O2)
+
 # The largest unit must fit into the memory that scripts/jobs allows for a compiler.
 target_compile_options(client_program_shell PRIVATE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-expand=30>)
 

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "protocol/jute/codec.h"
@@ -17,10 +16,7 @@ const std::vector<std::string_view>& Listing::names(NameOrder order) {
     names_.reserve(response->children.size());
     for (const jute::Text& name : response->children) names_.push_back(name.view());
   }
-  if (order == NameOrder::numeric)
-    std::sort(names_.begin(), names_.end(), precedes_numerically);
-  else
-    std::sort(names_.begin(), names_.end());
+  sort_names(names_, order);
   return names_;
 }
 
