@@ -10,17 +10,19 @@ import itertools
 import re
 import subprocess
 import sys
+import uuid
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.console import create_all
+from harness.discovery import instance
 from harness.ensemble import Ensemble
 from harness.keys import Keys as Certificates
 from harness.servers import free_port
 from harness.tls import TlsSession
 from kazoo.security import make_digest_acl
-from page import DESK, PHONE, BrowserCase, main
+from page import BrowserCase, main
 
 with contextlib.suppress(ImportError):  # main() reports it
     from selenium.webdriver.common.by import By
@@ -80,13 +82,6 @@ class Live(BrowserCase):
         password.send_keys("pw", Keys.ENTER)
         self.wait_text(user, "#account")
 
-    def assert_accessible(self, name):
-        for width in (PHONE, DESK):
-            self.resize(width)
-            self.picture(f"{name}-{width}")
-            self.assertLessEqual(self.script("return document.documentElement.scrollWidth"), width)
-            self.assertEqual(self.axe_findings(), [])
-
     def start_worker(self, server, name):
         """Runs the tutorial's command, and returns when it is a contender. The leader prints its fencing token."""
         worker = subprocess.Popen([Path(cases.options.server).with_name("paddock"), "-s", f"127.0.0.1:{server.port}", "elect", "scheduler", "--id", name,
@@ -117,9 +112,9 @@ class Live(BrowserCase):
 
     def test_locks_says_when_its_crawl_is_cut_off_and_repeats_it_every_ten_seconds(self):
         client = self.client(self.start())
-        create_all(client, ["/jobs", *(f"/jobs/{number}" for number in range(501))])
+        create_all(client, ["/jobs", *(f"/jobs/{number}" for number in range(21_000))])
         self.open("#/locks")
-        self.wait_text("may be cut off")
+        self.wait_text("Not searched completely: /jobs.")
         # Each crawl lists a root that has changed. Nothing else does in this view.
         for name in ("a", "b"):
             client.Lock(f"/{name}", f"holder-{name}").acquire()
@@ -127,6 +122,47 @@ class Live(BrowserCase):
         crawls = [at for at, url in self.script("return requests") if "children?path=%2F&" in url]
         self.assertEqual(len(crawls), 3)
         self.assertGreaterEqual(min(later - earlier for earlier, later in itertools.pairwise(crawls)), 10_000)
+
+    def test_locks_finds_held_locks_among_10000_names_beside_a_tree_that_is_too_large(self):
+        client = self.client(self.start())
+        create_all(client, ["/locks", "/locks/orders", *(f"/locks/orders/{number}" for number in range(10_000))])
+        create_all(client, ["/tables", *(f"/tables/{number}{child}" for number in range(500) for child in ("", "/log"))])
+        for number in (17, 777, 9999):
+            client.Lock(f"/locks/orders/{number}", f"worker-{number}").acquire()
+        self.open("#/locks")
+        self.wait_text("3 found")
+        self.assertEqual(re.findall(r"worker-\d+", self.text(".held")), ["worker-17", "worker-777", "worker-9999"])
+        self.assertIn("Not searched completely: /tables.", self.text())
+        # The first page, and all the rest.
+        self.assertEqual(len(self.requests("children?path=%2Flocks%2Forders&")), 2)
+        self.assert_accessible("cut-off")
+
+    def test_locks_mistakes_neither_block_numbers_nor_uuids_for_recipes(self):
+        client = self.client(self.start())
+        client.create(f"/clickhouse/tables/{uuid.uuid4()}/block_numbers/all/block-", ephemeral=True, sequence=True, makepath=True)
+        client.create(f"/clickhouse/sessions/{uuid.uuid4()}", b'{"version": 1}', ephemeral=True, makepath=True)
+        client.create("/old/zlock-", b"old", ephemeral=True, sequence=True, makepath=True)
+        client.Lock(f"/orders/{uuid.uuid4()}", "worker").acquire()
+        for name, length in (("short", 1), ("long", 5000)):
+            client.create(f"/services/{name}/{uuid.uuid4()}", instance(name, 1, payload={"note": "x" * length}), makepath=True)
+        self.open("#/locks")
+        self.wait_text("found in")
+        self.assertEqual(re.findall(r"(?m)^/\w+", self.text("main")), ["/old", "/orders", "/services", "/services"])
+
+    def test_server_ids_above_2_to_the_53_are_exact(self):
+        ids = [256, 2**53 + 1, 2**63 - 2]
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, {"extendedTypesEnabled": "false"}, ids=ids)
+        self.addCleanup(ensemble.kill)
+        ensemble[ids[1]].settings.update({"admin.enableServer": "true", "admin.serverPort": self.port})
+        ensemble.start()
+        for number in ids:
+            self.client(ensemble[number]).create("/lock/lock-", str(number).encode(), ephemeral=True, sequence=True, makepath=True)
+        self.open("#/tree/lock")
+        self.wait_text(f"Server {ids[1]} on", "#place")
+        self.wait("the servers of the sessions", lambda: re.findall(r"began on server (\d+)", self.text(".recipe")) == [str(number) for number in ids])
+        self.click("Events")
+        self.wait("the events of all", lambda: all(f"Server {number} has started" in self.text(".events") for number in ids))
+        self.assertIn(f"Reported by servers {', '.join(map(str, ids))}.", self.text("main"))
 
     def test_nodes_appear_change_and_vanish_and_children_are_listed_only_after_a_change(self):
         client = self.start_with_ticks("/app", b"one")

@@ -56,10 +56,12 @@ def axe_source():
 
 
 class BrowserCase(AdminCase):
+    browser_flags = ()
+
     @classmethod
     def setUpClass(cls):
         cls.profile = cases.options.directory.resolve() / "profile"
-        cls.browser = open_browser(cls.profile)
+        cls.browser = open_browser(cls.profile, *cls.browser_flags)
         cls.addClassCleanup(cls.browser.quit)
 
     def setUp(self):
@@ -126,6 +128,14 @@ class BrowserCase(AdminCase):
         self.browser.execute_cdp_cmd("Runtime.evaluate", {"expression": source})
         found = self.browser.execute_async_script("axe.run().then(arguments[0])")
         return [(one["id"], [node["html"] for node in one["nodes"]]) for one in found["violations"]]
+
+    def assert_accessible(self, name):
+        for scheme, width in (("light", PHONE), ("dark", DESK), ("light", DESK)):
+            self.scheme(scheme)
+            self.resize(width)
+            self.picture(f"{name}-{scheme}-{width}")
+            self.assertLessEqual(self.browser.execute_script("return document.documentElement.scrollWidth"), width)
+            self.assertEqual(self.axe_findings(), [])
 
 
 class Page(BrowserCase):

@@ -18,10 +18,10 @@ def why_skipped():
     return f"{missing[0]} is missing" if missing else None
 
 
-def open_browser(directory):
+def open_browser(directory, *flags):
     options = webdriver.ChromeOptions()
     options.binary_location = shutil.which("chromium")
-    for flag in (*FLAGS, f"--user-data-dir={directory}", *(["--no-sandbox"] if os.geteuid() == 0 else [])):
+    for flag in (*FLAGS, *flags, f"--user-data-dir={directory}", *(["--no-sandbox"] if os.geteuid() == 0 else [])):
         options.add_argument(flag)
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
     service = webdriver.chrome.service.Service(shutil.which("chromedriver"))

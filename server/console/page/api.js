@@ -25,6 +25,7 @@ const EXPLAINED = {
   InvalidACL: 'The ACL is invalid.',
   BadArguments: 'The path or the value is invalid.',
   MarshallingError: 'The response is too large for the console.',
+  TooLarge: 'The value is too large for the console. Write it with “paddock set -f FILE”.',
   NoAnswer: 'This server does not respond.',
   Idle: 'The session has ended after five idle minutes.',
 };
@@ -35,10 +36,17 @@ export const isFinal = (error) => error instanceof Refusal && !TRANSIENT.has(err
 // A refresh that hangs would hold up the next one.
 const REFRESH_TIMEOUT_MS = 60000;
 
+// As JSON.parse(), but a server id that a number would round becomes a string of its digits.
+export const parseWithIds = (text) => JSON.parse(text, function (key, value, context) {
+  const isId = key === 'id' || key === 'server' || Array.isArray(this);
+  return isId && typeof value === 'number' && !Number.isSafeInteger(value) ? context?.source ?? value : value;
+});
+
 // Returns the parsed response, whatever its status.
-export async function fetchJson(url, options) {
+export async function fetchJson(url, options, parse = JSON.parse) {
   const response = await fetch(url, {cache: 'no-store', ...options}).catch(() => { throw new Refusal('NoAnswer'); });
-  return response.json().catch(() => { throw new Refusal('NoAnswer', !response.ok && `The server answered ${response.status}.`); });
+  if (response.status === 413) throw new Refusal('TooLarge');
+  return response.text().then(parse).catch(() => { throw new Refusal('NoAnswer', !response.ok && `The server answered ${response.status}.`); });
 }
 
 async function send(name, {query, body, token, isRefresh}) {
@@ -95,9 +103,23 @@ export async function logIn(user, password) {
   login = user === '' ? '' : `${user}:${password}`;
   account = null;
   before?.then(({token}) => send('logout', {body: {}, token})).catch(() => {});
-  return enter();
+  return enter().catch((refusal) => {
+    if (refusal.name === 'AuthFailed') login = '';
+    throw refusal;
+  });
 }
-export const authorization = () => (login === '' ? 'ip' : `digest ${login}`);
+
+// A header holds bytes, and the server expects UTF-8.
+const headerFor = (given) => (given === '' ? 'ip' : `digest ${String.fromCharCode(...new TextEncoder().encode(given))}`);
+export const authorization = () => headerFor(login);
+
+// As logIn(), but opens no session: only the admin commands get the login. `isAdministrator` checks a header, and may reject it.
+export async function logInToCommands(user, password, isAdministrator) {
+  const given = user === '' ? '' : `${user}:${password}`;
+  const administrator = given !== '' && await isAdministrator(headerFor(given));
+  login = given;
+  listeners.forEach((listener) => listener({administrator}));
+}
 export const userName = () => login.split(':', 1)[0];
 
 // Told of each login.

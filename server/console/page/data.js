@@ -1,5 +1,6 @@
 // The bytes of a node as text, as JSON and in hexadecimal; and what is different between two of them.
 import {bytes, h, shown} from './dom.js';
+import {colored, indented, isJson} from './json.js';
 
 const MOST_HEX = 16 << 10, MOST_TEXT = 256 << 10, MOST_CELLS = 4e6, CONTEXT = 3;
 
@@ -21,29 +22,8 @@ export function textOf(array) {
   }
 }
 
-// The same JSON with line ends: numbers and texts stay as they were written. Nothing for what is none.
-export function indented(text) {
-  try {
-    if (typeof JSON.parse(text) !== 'object') return undefined;
-  } catch {
-    return undefined;
-  }
-  let out = '', depth = 0, before = '';
-  const end = () => '\n' + '  '.repeat(depth);
-  for (const [token] of text.matchAll(/"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g)) {
-    if (token === '}' || token === ']') {
-      --depth;
-      out += before === '{' || before === '[' ? token : end() + token;
-    } else {
-      out += (before === '{' || before === '[' ? end() : '') + token;
-      if (token === '{' || token === '[') ++depth;
-      if (token === ',') out += end();
-      if (token === ':') out += ' ';
-    }
-    before = token;
-  }
-  return out;
-}
+// True if all line ends are CRLF, or there is none.
+const hasOnlyCrlf = (text) => !/\r(?!\n)|(?<!\r)\n/.test(text);
 
 function hexdump(array) {
   const lines = [];
@@ -60,7 +40,7 @@ function hexdump(array) {
 export function forms(array) {
   const text = textOf(array);
   if (text === undefined) return ['hex'];
-  return indented(text) === undefined ? ['text', 'hex'] : ['json', 'text', 'hex'];
+  return isJson(text) ? ['json', 'text', 'hex'] : ['text', 'hex'];
 }
 
 export function dataView(array, form) {
@@ -69,12 +49,15 @@ export function dataView(array, form) {
   const text = form === 'hex' ? hexdump(array) : form === 'json' ? indented(textOf(array)) : textOf(array);
   const shownBytes = form === 'hex' ? Math.min(array.length, MOST_HEX) : array.length;
   const cut = text.length > MOST_TEXT || shownBytes < array.length;
-  return [h('pre', {class: 'data', tabindex: 0, 'aria-label': 'Data'}, shown(text.slice(0, MOST_TEXT), true)),
+  const isCrlf = text.includes('\r\n') && hasOnlyCrlf(text);
+  const start = (isCrlf ? text.replaceAll('\r', '') : text).slice(0, MOST_TEXT);
+  return [h('pre', {class: 'data', tabindex: 0, 'aria-label': 'Data'}, form === 'json' ? colored(start) : shown(start, true)),
+          isCrlf && h('p', {class: 'label'}, 'Lines end with CRLF.'),
           cut && h('p', {class: 'soft'}, `This is the beginning of ${bytes(array.length)}.`)];
 }
 
 // The longest common subsequence of lines, as [' -+', line].
-function compare(before, after) {
+export function compare(before, after) {
   let head = 0, tail = 0;
   const shorter = Math.min(before.length, after.length);
   while (head < shorter && before[head] === after[head]) ++head;
@@ -82,7 +65,8 @@ function compare(before, after) {
   const a = before.slice(head, before.length - tail), b = after.slice(head, after.length - tail);
   const middle = [];
   if (a.length * b.length > MOST_CELLS) {
-    middle.push(...a.map((line) => ['-', line]), ...b.map((line) => ['+', line]));
+    for (const line of a) middle.push(['-', line]);
+    for (const line of b) middle.push(['+', line]);
   } else {
     const width = b.length + 1, common = new Uint32Array((a.length + 1) * width);
     for (let i = a.length - 1; i >= 0; --i)
@@ -111,7 +95,9 @@ export function difference(before, after) {
   if (old === now && (before === null) !== (after === null))
     return h('p', {class: 'soft'}, before === null ? 'From null to empty data.' : 'From empty data to null.');
   if (old === now) return h('p', {class: 'soft'}, texts[0] === texts[1] ? 'The same data.' : 'The same JSON, written in another way.');
-  const split = (text) => (text === '' ? [] : text.slice(0, MOST_TEXT).split('\n'));
+  // Line ends are written out only where they can differ.
+  const lineEnd = hasOnlyCrlf(old) && hasOnlyCrlf(now) ? '\r\n' : '\n';
+  const split = (text) => (text === '' ? [] : text.slice(0, MOST_TEXT).split(lineEnd));
   const lines = compare(split(old), split(now));
   const near = lines.map(() => false);
   lines.forEach(([kind], at) => {

@@ -34,6 +34,8 @@ function update(node, model) {
     if (node.data !== model.data) node.data = model.data;
     return;
   }
+  // The user decides what is unfolded.
+  if (node.nodeName === 'DETAILS') model.open = node.open;
   for (const name of node.getAttributeNames()) if (!model.hasAttribute(name)) node.removeAttribute(name);
   for (const {name, value} of model.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
   if (handlers.has(node) || handlers.has(model)) setHandlers(node, handlers.get(model) ?? {});
@@ -69,14 +71,14 @@ export function patch(parent, ...children) {
 // Characters that are not seen, or that turn the order of others around, are written out.
 const HIDDEN = /([\u0000-\u001f\u007f-\u009f\u00ad\u061c\u180e\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff])/u;
 
+// The parts of shown(), for a caller that has an element of its own.
+export const spelledOut = (text, lines = false) => String(text).split(HIDDEN).map((part, at) => {
+  if (at % 2 === 0 || (lines && (part === '\n' || part === '\t'))) return part;
+  return h('span', {class: 'hidden-character'}, '\\u' + part.charCodeAt(0).toString(16).padStart(4, '0'));
+});
+
 // A name or a value of somebody else's, as it is. `lines`: line ends and tabs stay.
-export function shown(text, lines = false) {
-  const parts = String(text).split(HIDDEN).map((part, at) => {
-    if (at % 2 === 0 || (lines && (part === '\n' || part === '\t'))) return part;
-    return h('span', {class: 'hidden-character'}, '\\u' + part.charCodeAt(0).toString(16).padStart(4, '0'));
-  });
-  return h('bdi', null, parts);
-}
+export const shown = (text, lines = false) => h('bdi', null, spelledOut(text, lines));
 
 // A value with a remark below it, if there is one.
 export const stacked = (value, remark) => h('div', null, value, remark ? h('span', {class: 'more below'}, remark) : null);
@@ -128,10 +130,10 @@ export function quoted(word) {
 }
 
 let server = [];
-// The arguments with which `paddock` reaches this server: ['-s', 'zk1:2181'].
+// The arguments with which `paddock` reaches this server: ['-s', 'zk1:2181']. None: it needs the ensemble's profile.
 export const setServer = (words) => { server = words; };
 
-// The line that does the same as a view, in a shell.
+// A line for a shell, with a button that copies it.
 export function command(...words) {
   const text = ['paddock', ...server, ...words].map(quoted).join(' ');
   const copy = async ({currentTarget: {previousSibling: code, nextSibling: told}}) => {
@@ -143,9 +145,17 @@ export function command(...words) {
       told.textContent = 'selected';
     }
   };
-  return h('p', {class: 'command'}, h('span', {class: 'label'}, 'In a shell'), h('code', null, shown(text)),
+  return h('p', {class: 'command'}, h('code', null, shown(text)),
            h('button', {type: 'button', class: 'quiet', onclick: copy, 'aria-label': 'Copy the command'}, 'Copy'), h('span', {role: 'status'}));
 }
+
+const shellLabel = () => (server.length > 0 ? 'In a shell' : 'In a shell, with this ensemble’s profile');
+
+// The commands that do the same as a view, folded away.
+export const shell = (...content) => h('details', {class: 'shell'}, h('summary', null, shellLabel()), content);
+
+// Commands for what the console cannot do itself.
+export const openShell = (...content) => h('div', {class: 'shell'}, h('p', {class: 'label'}, shellLabel()), content);
 
 // rows: arrays of cells; columns: {name, number: true for figures}. On a phone each row becomes a list.
 // A row may be {cells, mark, key}. patch() follows it by its key, which by default is the text of its first cell.

@@ -1,9 +1,9 @@
 // The etcd keyspace: its size, what fills it, and the calls of this server's etcd clients.
 import {fetchJson} from './api.js';
+import {loginHeaders} from './commands.js';
 import {bytes, complaint, count, decimal, h, patch, shown, table} from './dom.js';
 import {findings} from './health.js';
 import {listen} from './live.js';
-import {loginHeaders} from './load.js';
 import {refresh} from './refresh.js';
 
 const EVERY_MS = 2000;

@@ -2,13 +2,12 @@
 import {complaint, count, h, patch, shown} from './dom.js';
 import {childrenOf, orElse, statOf} from './nodes.js';
 import {refresh} from './refresh.js';
-import {join, lineage, link} from './route.js';
+import {byNumbers, join, lineage, link, parentOf} from './route.js';
 import {search} from './search.js';
 
 const FIRST_CHILDREN = 100, MAX_CHILDREN = 500;
 
 const nameOf = (path) => path.slice(path.lastIndexOf('/') + 1) || '/';
-const parentOf = (path) => lineage(path).at(-2);
 
 // Reads a node and its expanded descendants. Returns {path, stat, error, children, total}; `children` only if it is expanded.
 // `expanded` maps a path to the number of children to list. `pinned` paths appear even if they are beyond that number.
@@ -21,7 +20,7 @@ async function load(path, expanded, pinned) {
   if (!expanded.has(path) || node.error === 'NoNode') return node;
   const listing = node.stat && await childrenOf(path, {count: expanded.get(path), stat: node.stat}).catch(note);
   const listed = new Set(listing?.names.map((name) => join(path, name)));
-  const paths = [...listed, ...pinned.filter((one) => parentOf(one) === path && !listed.has(one)).sort()];
+  const paths = [...listed, ...pinned.filter((one) => parentOf(one) === path && !listed.has(one)).sort(byNumbers)];
   const children = await Promise.all(paths.map((child) => load(child, expanded, pinned)));
   // An unreadable name is shown only if its parent has listed it.
   node.children = children.filter((child) => child.stat || child.children?.length > 0 || (listed.has(child.path) && child.error !== 'NoNode'));

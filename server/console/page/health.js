@@ -1,8 +1,9 @@
 // The first view: is the ensemble well; and if not, why, and what to do.
 import {chart, spanText} from './chart.js';
-import {age, bytes, clock, command, count, decimal, h, patch, shown, stacked, table} from './dom.js';
+import {age, bytes, clock, command, count, decimal, h, patch, shell, shown, stacked, table} from './dom.js';
 import {listen} from './live.js';
 import {ports} from './ports.js';
+import {treeOffNote} from './tree_off.js';
 
 const WORDS = {well: 'Healthy', warning: 'Warning', trouble: 'Critical'};
 
@@ -99,9 +100,9 @@ export function health(view) {
   const hour = h('section', {class: 'hour', 'aria-label': 'The recent load of this server'});
   const explained = h('details', null, h('summary', null, 'About this page'),
     h('dl', null, WHAT.map(([term, text]) => [h('dt', null, term), h('dd', null, text)])));
-  const below = h('footer', null, command('health'), explained);
+  const below = h('footer', null, shell(command('health')), explained);
   const [portList, drawPorts] = ports();
-  view.replaceChildren(head, servers, hour, portList, below);
+  view.replaceChildren(head, treeOffNote(), servers, hour, portList, below);
 
   let said = '', drawn = 0;
   const draw = (state) => {

@@ -2,7 +2,8 @@
 import {poll} from './api.js';
 import {change} from './change.js';
 import {difference, fromBase64} from './data.js';
-import {age, command, h, moment, shown} from './dom.js';
+import {age, command, h, moment, openShell, shell, shown} from './dom.js';
+import {originOf, userText} from './identity.js';
 import {cached, dataVersion} from './nodes.js';
 import {link} from './route.js';
 
@@ -26,12 +27,6 @@ function lockNotice(...versions) {
   return holder && h('p', {class: 'soft'}, `This change cannot be undone here: ${holder}.`);
 }
 
-// Only the client's own server records its address and user. A session id begins with that server's id.
-function originOf({address, session}) {
-  const server = !address && /^0x([0-9a-f]{1,2})[0-9a-f]{14}$/.exec(session);
-  return server && `of server ${parseInt(server[1], 16)}`;
-}
-
 function entry(one, node, path, again) {
   const kind = kindOf(one);
   const isCut = [one.before, one.after].some((version) => version && version.stat.dataLength > (fromBase64(version.data)?.length ?? 0));
@@ -40,12 +35,15 @@ function entry(one, node, path, again) {
   const isEmpty = !one.before?.data && !one.after?.data;
   const shownDifference = isPurged ? h('p', {class: 'soft'}, 'The value was purged.') : isEmpty && kind !== 'ACL set' ? h('p', {class: 'soft'}, 'No data.') : kind === 'ACL set' ? difference(bytesOf(acl(one.before)), bytesOf(acl(one.after)))
                                              : difference(fromBase64(one.before?.data), fromBase64(one.after?.data));
-  const author = [one.address && shown(one.address), one.user && shown(one.user), h('span', {class: one.address ? 'more' : null}, 'session ', shown(one.session)), originOf(one)].filter(Boolean);
+  // Only the client's own server records its address and user.
+  const origin = !one.address && originOf(one.session);
+  const author = [one.address && shown(one.address), one.user && shown(userText(one.user)), h('span', {class: one.address ? 'more' : null}, 'session ', shown(one.session)),
+    origin && shown(`of ${origin}`)].filter(Boolean);
   // Where the data is long the page has its beginning alone.
   const back = one.before && !isCut && !isPurged && kind !== 'ACL set' && (lockNotice(one.before, node) || h('button', {type: 'button', class: 'quiet',
     onclick: () => change(node ? 'back' : 'revive', path, {...node, target: one.before}, again)}, 'Undo this change …'));
   return h('li', {'data-key': one.zxid}, h('p', null, h('strong', null, kind), ' ', moment(one.time), ' by ', author.flatMap((part) => [part, ' ']),
-    h('span', {class: 'more mono'}, one.zxid)), shownDifference, isCut && h('p', {class: 'soft'}, 'The value is long, so only its beginning is compared.'), back);
+    h('span', {class: 'more mono'}, one.zxid)), shownDifference, isCut && h('p', {class: 'soft'}, 'The value is long, so only its beginning is compared. To undo the change, use the shell.'), back);
 }
 
 // Load statistics and the audit log show etcd's keys below this path.
@@ -54,7 +52,20 @@ export const isEtcdPath = (path) => `${path}/`.startsWith('/paddock-etcd/');
 export const etcdNotice = (path) => [
   h('p', {role: 'alert'}, "This path stands for etcd's keys, which are not znodes. Neither the tree nor the change history shows them."),
   h('p', {class: 'soft'}, 'Read them with etcdctl get, and earlier values with its option --rev. This command undoes their recent changes. It shows a preview first.'),
-  command('etcd', 'restore', '--prefix', path.slice('/paddock-etcd'.length) || '/', '--at', '5 min ago')];
+  openShell(command('etcd', 'restore', '--prefix', path.slice('/paddock-etcd'.length) || '/', '--at', '5 min ago'))];
+
+// The console creates one node again. Its former children need the shell.
+const subtreeUndo = (path) => h('div', {class: 'subtree-undo'},
+  h('p', null, 'This node has had children. “Undo this change” creates only the node itself. This command also brings back the nodes that were deleted with it. It shows a preview first.'),
+  openShell(command('restore', '--missing', path)));
+
+// A creation has no earlier state that `restore --at` could return to.
+function restoreCommand(newest, node, path) {
+  if (!newest?.before || newest.before.stat?.kind === 'ephemeral') return null;
+  if (!node) return command('restore', '--missing', path);
+  return [h('p', {class: 'label'}, 'This restores the whole subtree to its state before the topmost change. It shows a preview first.'),
+    command('restore', '--at', `0x${(BigInt(newest.zxid) - 1n).toString(16)}`, path)];
+}
 
 // `node`: as it is now; null: it is gone.
 export async function history(node, path, query, again) {
@@ -64,12 +75,11 @@ export async function history(node, path, query, again) {
   if (!answer.kept) return h('p', null, 'This server keeps no change history (paddock.history.hours is 0).');
   const {changes} = answer;
   const oldest = changes.at(-1)?.zxid;
-  const before = changes.length > 0 && `0x${(BigInt(changes[0].zxid) - 1n).toString(16)}`;
-  return [changes.length === 0 && h('p', {class: 'soft'}, 'The change history has no change of this node.'),
+  const wasParent = !node && changes[0]?.before?.stat?.cversion > 0;
+  return [changes.length === 0 && h('p', {class: 'soft'}, 'The change history has no change of this node.'), wasParent && subtreeUndo(path),
     h('ol', {class: 'history'}, changes.map((one) => entry(one, node, path, again))),
     answer.hidden && h('p', {class: 'soft'}, 'Some changes are hidden by ACLs.'),
     answer.more && h('p', null, h('a', {href: link('tree', path, {...query, before: oldest})}, 'Older changes')),
     h('p', {class: 'soft'}, `The change history of this server reaches back ${age(Date.now() - answer.since)}, to `, moment(answer.since), '.'),
-    command('history', path), before && h('p', {class: 'soft'}, 'This command restores the whole subtree to its state before the newest change of this node. It shows a preview first.'),
-    before && command('restore', '--at', before, path)];
+    shell(command('history', path), !wasParent && restoreCommand(changes[0], node, path))];
 }

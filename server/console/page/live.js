@@ -1,4 +1,5 @@
 // The stream of pictures, one a second. A page that is not looked at does not keep one open.
+import {parseWithIds} from './api.js';
 
 const listeners = new Set();
 const SILENCE_MS = 4500;
@@ -28,7 +29,7 @@ function open() {
   });
   source.addEventListener('picture', (event) => {
     heard();
-    state.picture = JSON.parse(event.data);
+    state.picture = parseWithIds(event.data);
     const last = state.picture.last;
     if (last.at > (state.moments.at(-1)?.at ?? 0)) state.moments = [...state.moments, last].slice(-360);
     tell();

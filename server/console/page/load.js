@@ -1,33 +1,22 @@
 // The load of this server or of all, its slow requests, and rate limits. A server that does not know these commands has no
 // such view.
-import {authorization, fetchJson, Refusal} from './api.js';
+import {loginAdvice} from './account.js';
+import {Refusal} from './api.js';
+import {get, post} from './commands.js';
 import {openForm} from './dialog.js';
 import {age, bytes, complaint, count, decimal, h, moment, patch, shown, table} from './dom.js';
 import {isEtcdPath} from './history.js';
-import {state} from './live.js';
 import {refresh} from './refresh.js';
 import {link} from './route.js';
 
-let commands = '';
-
-// The admin port hides nothing from callers on its own machine. With isolation, the page declines that privilege by marking its
-// request as forwarded, so that it shows only the paths that its login may read.
-export function loginHeaders() {
-  const isIsolated = state.picture?.servers.find((server) => server.self)?.isolation ?? true;
-  return {Authorization: authorization(), ...(isIsolated && {Forwarded: 'for=unknown'})};
-}
-
-export const get = (name, query = {}) => fetchJson(`${commands}/${name}?${new URLSearchParams(query)}`, {headers: loginHeaders()});
-async function post(name, body) {
-  const response = await fetch(`${commands}/${name}`, {method: 'POST', body: JSON.stringify(body), headers: {Authorization: authorization()}});
+async function changeLimit(name, body) {
+  const response = await post(name, body);
   const answer = await response.json();
-  if (answer.error) throw new Error(response.status === 401 || response.status === 403 ? 'Log in as an administrator first: with all permissions on "/".' : answer.error);
-  return answer;
+  if (answer.error) throw new Error(response.status === 401 || response.status === 403 ? loginAdvice('to change a rate limit') : answer.error);
 }
 
 // Which of these views this server has.
-export async function known(url) {
-  commands = url.replace(/^\//, '');
+export async function known() {
   const has = async (name) => !(await get(name, {count: 1}).catch(() => ({error: 'none'}))).error;
   const [top, slow, events, limits] = await Promise.all(['top', 'slow_requests', 'events', 'limits'].map(has));
   return {load: top, slow, events, limits};
@@ -106,7 +95,7 @@ export const load = (has) => (view, route) => {
     h('p', {class: 'forms'}, choice('window', window, {minute: 'The last minute', day: 'The last day'})), h('p', {class: 'forms'}, 'Sort by ', choice('by', by, ORDERS)),
     h('p', {class: 'forms'}, 'Internal paths ', choice('internal', internal, {hide: 'hide', show: 'show'}))), problem, body);
   const act = async (name, given) => {
-    await post(name, given);
+    await changeLimit(name, given);
     patch(problem);
     refreshNow();
   };
@@ -116,7 +105,7 @@ export const load = (has) => (view, route) => {
     const [busy, long, limits] = await Promise.all([get('top', {window, by, count: ROWS_TO_FETCH, servers}), has.slow && get('slow_requests', {count: 20}), has.limits && get('limits')]);
     if (busy.error) throw new Refusal('Refused', busy.error);
     patch(body, limits && rateLimits(limits, ({kind, name}) => act('remove_limit', {[kind]: name}).catch(fail)), reporters(busy),
-      [...busy.paths, ...busy.users].some(({name}) => isHidden(name)) && h('p', {class: 'soft'}, 'Protected paths and user names are hidden. Log in as an administrator to see them.'), h('div', {class: 'pairs'}, top(busy, limitRate, isShown)), long && slow(long, isShown));
+      [...busy.paths, ...busy.users].some(({name}) => isHidden(name)) && h('p', {class: 'soft'}, 'Protected paths and user names are hidden. ', loginAdvice('to see them')), h('div', {class: 'pairs'}, top(busy, limitRate, isShown)), long && slow(long, isShown));
   }
   const refreshNow = refresh(body, look, (error) => patch(body, complaint(error)));
 };

@@ -1,6 +1,7 @@
 // The page: which view the link names, and what is true of all of them.
 import {account} from './account.js';
 import {visible} from './activity.js';
+import {setCommandUrl} from './commands.js';
 import {clock, h, patch, setServer, shown} from './dom.js';
 import {etcd} from './etcd.js';
 import {events} from './events.js';
@@ -13,13 +14,14 @@ import {link, parse} from './route.js';
 import {services} from './services.js';
 import {sessions} from './sessions.js';
 import {tree} from './tree.js';
+import {setTreeOff, TREE_VIEWS, treeOff} from './tree_off.js';
 
 // name: [its title, what shows it: (element, route) -> what to call when it is left].
 const views = {health: ['Health', health]};
 const view = document.getElementById('view');
 let leave = null, viewShown = '';
 
-const nameOf = (route) => (Object.hasOwn(views, route.view) ? route.view : 'health');
+const nameOf = (route) => (Object.hasOwn(views, route.view) ? route.view : TREE_VIEWS.includes(route.view) ? 'off' : 'health');
 
 function drawViews(current) {
   const names = Object.entries(views);
@@ -37,7 +39,7 @@ function show() {
   const route = parse(location.hash);
   const pressed = view.contains(document.activeElement) && document.activeElement.textContent;
   const name = nameOf(route);
-  const [title, open] = views[name];
+  const [title, open] = views[name] ?? ['Views that are off', treeOff];
   leave?.();
   document.title = `${title} – Paddock on ${location.hostname}`;
   drawViews(name);
@@ -90,13 +92,15 @@ function showAfterLogin() {
 async function start() {
   await visible();
   const setup = await (await fetch('console/setup')).json();
-  const plain = setup.client_port > 0;
-  setServer([...(plain ? [] : ['--tls']), '-s', `${location.hostname}:${plain ? setup.client_port : setup.secure_client_port}`]);
+  // A TLS-only server needs the files of a profile, which -s would disable. Elsewhere, -s keeps a copied command from reaching another ensemble.
+  setServer(setup.client_port > 0 ? ['-s', `${location.hostname}:${setup.client_port}`] : []);
+  setCommandUrl(setup.commands);
+  setTreeOff(!setup.tree);
   if (setup.tree) {
     Object.assign(views, {tree: ['Tree', tree], locks: ['Locks', locks], services: ['Services', services(setup.services, setup.dns_domain)],
                           sessions: ['Sessions', sessions]});
-    account(document.getElementById('account'), showAfterLogin);
   }
+  account(document.getElementById('account'), setup.tree, showAfterLogin);
   if (setup.etcd) views.etcd = ['etcd', etcd];
   document.getElementById('skip').addEventListener('click', () => view.focus());
   addEventListener('hashchange', show);
@@ -106,7 +110,7 @@ async function start() {
   setInterval(drawFreshness, 500);
   live.start();
   show();
-  const has = await known(setup.commands);
+  const has = await known();
   if (has.load) views.load = ['Load', load(has)];
   if (has.events) views.events = ['Events', events];
   const name = nameOf(parse(location.hash));

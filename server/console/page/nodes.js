@@ -56,6 +56,9 @@ export function cached(name, version, load) {
   return entry.value;
 }
 
+// Makes the next cached() call of `name` load again.
+export const forget = (name) => cache.delete(JSON.stringify(name));
+
 export const dataVersion = (stat) => [stat.czxid, stat.mzxid, stat.version, stat.aversion];
 
 // For catch(): `value` stands for a node that is missing or unreadable. A failure of the session remains an error.
@@ -79,12 +82,12 @@ export async function glimpseOf(path) {
   return {stat, data};
 }
 
-// {names, total, matched, from}: a page of the sorted names. `stat`: of the node, if the caller has just read it.
+// {names, total, matched, from}: a page of the names, in numeric order. `stat`: of the node, if the caller has just read it.
 export async function childrenOf(path, {from = 0, count = 100, match = '', stat} = {}) {
   stat ??= await statOf(path);
   if (stat.numChildren === 0) return {names: [], total: 0, matched: 0, from};
   return cached(['children', path, from, count, match], [stat.czxid, stat.pzxid, stat.cversion, stat.aversion],
-    () => poll('children', {query: {path, from, count, match}}));
+    () => poll('children', {query: {path, from, count, match, order: 'numeric'}}));
 }
 
 // {names, total}: at least the first `most` names. A node that changes between two pages can repeat a name, which is dropped.

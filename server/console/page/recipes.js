@@ -3,10 +3,12 @@
 import {poll} from './api.js';
 import {fromBase64, textOf} from './data.js';
 import {age, count, h, shown, stacked, table} from './dom.js';
-import {cached, childrenOf, glimpseOf, manyChildrenOf, orElse, statOf} from './nodes.js';
+import {originOf} from './identity.js';
+import {cached, childrenOf, glimpseOf, manyChildrenOf, nodeOf, orElse, statOf} from './nodes.js';
 import {join, link} from './route.js';
 
-const PLACE = /^(.*?)(__rlock__|__lock__|__READ__|__WRIT__|latch-|lease-|lock-)(-?\d{10})$/;
+// ClickHouse's block numbers end in "lock-" too.
+const PLACE = /^(?!block--?\d{10}$)(.*?)(__rlock__|__lock__|__READ__|__WRIT__|latch-|lease-|lock-)(-?\d{10})$/;
 const ITEM = /^(?:entry-(\d{3})-|qn-)(-?\d{10})$/;
 const PARTY = /__party__$/;
 const LAST_NUMBER = 2147483647;
@@ -104,7 +106,12 @@ function addresses(nodes) {
   });
 }
 
-const client = (stat, known) => stacked(known.get(stat.session) ?? 'on another server', stat.session);
+function client({session}, known) {
+  const address = known.get(session), origin = originOf(session);
+  if (!origin) return stacked(address ?? 'on another server', session);
+  return address ? stacked(address, [h('span', {class: 'part'}, session, ','), ' ', h('span', {class: 'part'}, 'began on ', shown(origin))])
+    : stacked(['session began on ', shown(origin)], session);
+}
 
 // The first contenders in order, and the number of all. Names begin with a GUID, so the order needs every name.
 async function readQueue(path, most) {
@@ -200,11 +207,20 @@ export async function recipe(path, names, total) {
   return section(kind, body, nodes.length, total);
 }
 
+// Tables, orders and much else are named by UUIDs too, so the data decides.
+async function isInstance(path) {
+  const glimpse = await glimpseOf(path), start = fromBase64(glimpse.data);
+  if (start?.[0] !== '{'.charCodeAt(0)) return false;
+  const whole = start.length < glimpse.stat.dataLength ? fromBase64((await nodeOf(path)).data) : start;
+  return Boolean(instanceOf({data: textOf(whole)}));
+}
+
 // {path, kind} of the recipe that the node with the children `names` belongs to; nothing for a plain directory.
 export async function recipeAt(path, names) {
   const semaphore = await semaphoreAt(path, names);
   if (semaphore) return {path: semaphore.root, kind: 'semaphore', semaphore};
   const kind = guess(names);
+  if (kind === 'service' && !await isInstance(join(path, names[0])).catch(orElse(false))) return undefined;
   return kind && {path, kind};
 }
 

@@ -18,6 +18,11 @@ export const join = (path, name) => (path === '/' ? '/' : path + '/') + name;
 // The paths from the root to `path`, with both.
 export const lineage = (path) => path.split('/').filter(Boolean).reduce((paths, name) => [...paths, join(paths.at(-1), name)], ['/']);
 
+export const parentOf = (path) => lineage(path).at(-2);
+
+// For sort(): numbers in names compare by value.
+export const byNumbers = new Intl.Collator('en', {numeric: true}).compare;
+
 export function link(view, path = '', query = {}) {
   const rest = path.split('/').map(encodeURIComponent).join('/');
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== null && value !== '');

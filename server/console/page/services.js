@@ -1,6 +1,6 @@
 // The services below the base path of service discovery, and the health of their instances.
 import {poll} from './api.js';
-import {age, command, complaint, count, h, patch, shown, table} from './dom.js';
+import {age, command, complaint, count, h, patch, shell, shown, table} from './dom.js';
 import {cached, childrenOf, dataVersion, manyChildrenOf, orElse, statOf} from './nodes.js';
 import {refresh} from './refresh.js';
 import {join, link} from './route.js';
@@ -95,7 +95,8 @@ export const services = (base, domain) => (view, route) => {
   const list = h('div', null, soft('…'));
   view.replaceChildren(h('h1', null, name ? ['Service ', shown(name)] : 'Services'),
     h('p', {class: 'soft'}, 'Instances below ', h('code', null, shown(base)), '. An instance is critical while it is disabled, as it is when a health check fails.'),
-    name ? dnsNote(name, domain) : searchForm(match), list, command('service', ...(name ? ['show', name] : ['list']), ...(base === '/services' ? [] : ['--base', base])));
+    name ? dnsNote(name, domain) : searchForm(match), list,
+    shell(command('service', ...(name ? ['show', name] : ['list']), ...(base === '/services' ? [] : ['--base', base]))));
   const look = async () => patch(list, await (name ? instanceList(join(base, name)) : serviceList(base, domain, match, from)));
   refresh(list, look, (error) => patch(list, complaint(error)));
 };

@@ -1,6 +1,6 @@
 // The clients that are connected to this server.
 import {poll} from './api.js';
-import {age, command, complaint, count, counted, decimal, h, moment, patch, shown, stacked, table} from './dom.js';
+import {age, command, complaint, count, counted, decimal, h, moment, patch, shell, shown, stacked, table} from './dom.js';
 import {refresh} from './refresh.js';
 import {link} from './route.js';
 
@@ -37,7 +37,7 @@ export function sessions(view, route) {
   const list = h('div', null, h('p', {class: 'soft'}, '…'));
   view.replaceChildren(h('h1', null, 'Sessions of this server'), h('p', {class: 'soft'},
     'A session represents a connected client. When it ends or expires, its ephemeral nodes are deleted. This list does not include the clients of other servers.'),
-    form, orders, list, command('session', '-a'));
+    form, orders, list, shell(command('session', '-a')));
 
   async function look() {
     const answer = await poll('sessions', {query: {by, match: query.match ?? '', count: 200}});

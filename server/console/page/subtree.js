@@ -2,9 +2,10 @@
 import {PERMISSIONS} from './acl.js';
 import {ask} from './api.js';
 import {fromBase64, textOf} from './data.js';
+import {showDeletion} from './deletion.js';
 import {openForm} from './dialog.js';
-import {bytes, command, complaint, count, h, shown} from './dom.js';
-import {join, link} from './route.js';
+import {bytes, command, complaint, count, h, shell, shown} from './dom.js';
+import {byNumbers, join} from './route.js';
 
 // Larger jobs belong in the shell: the browser holds the whole result, and sends one request for each node.
 const MAX_NODES = 10000, MAX_EXPORT_BYTES = 64 << 20;
@@ -38,14 +39,14 @@ async function walk(root) {
 const sizeOf = (nodes) => nodes.reduce((sum, {stat}) => sum + stat.dataLength, 0);
 
 // Opens the dialog at once, and fills it when the subtree has been read. `act` gets the nodes and an element for progress.
-function openSubtreeForm(title, root, shell, describe, act, button) {
+function openSubtreeForm(title, root, words, describe, act, button) {
   const preview = h('div', null, h('p', {class: 'soft'}, 'Reading the subtree …')), progress = h('p', {class: 'soft', role: 'status'});
   let nodes = null;
   walk(root).then((found) => {
     preview.replaceChildren(...describe(found).filter(Boolean));
     nodes = found;
   }).catch((error) => preview.replaceChildren(complaint(error)));
-  openForm(title, [preview, progress, command(...shell)], async () => {
+  openForm(title, [preview, progress, shell(command(...words))], async () => {
     if (!nodes) throw new Error('Nothing was done, because there is no preview.');
     await act(nodes, progress);
   }, button);
@@ -95,7 +96,7 @@ const fingerprint = (nodes) => JSON.stringify(nodes.map(({path, stat}) => [path,
 export function deleteSubtree(root, done) {
   openSubtreeForm(['Delete ', shown(root), ' and everything below it'], root, ['deleteall', root], (nodes) => {
     const ephemerals = nodes.filter(({stat}) => stat.kind === 'ephemeral').length;
-    const paths = nodes.map(({path}) => path).sort();
+    const paths = nodes.map(({path}) => path).sort(byNumbers);
     return [h('p', null, `${nodesText(nodes.length)} with ${bytes(sizeOf(nodes))} of data will be deleted.`),
       ephemerals > 0 && h('p', {class: 'problem'}, `Ephemeral nodes among them: ${count(ephemerals)}. Running clients will lose their locks or registrations.`),
       h('pre', {tabindex: 0}, paths.slice(0, PREVIEWED).map((path) => [shown(path), '\n']), paths.length > PREVIEWED && `… and ${count(paths.length - PREVIEWED)} more`)];
@@ -105,10 +106,10 @@ export function deleteSubtree(root, done) {
       if (!progress.closest('dialog[open]')) return;
       progress.textContent = `Deleted ${count(deleted)} of ${nodesText(nodes.length)}.`;
       await ask('change', {body: {do: 'delete', path, version: stat.version}}).catch((error) => {
-        throw new Error(`Stopped at ${path} (${error.name}) after ${nodesText(deleted)}. “paddock restore” can bring them back.`);
+        throw new Error(`Stopped at ${path} (${error.name}) after ${nodesText(deleted)}. “paddock restore --missing” can bring them back.`);
       });
     }
-    location.hash = link('tree', root.slice(0, root.lastIndexOf('/')) || '/');
+    showDeletion(root);
     done();
   }, 'Delete these nodes');
 }

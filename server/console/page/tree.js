@@ -3,7 +3,8 @@ import {editAcl, PERMISSIONS} from './acl.js';
 import {isFinal} from './api.js';
 import {change} from './change.js';
 import {dataView, forms, fromBase64, textOf} from './data.js';
-import {age, bytes, command, complaint, count, counted, h, moment, patch, shown, table} from './dom.js';
+import {deletionNotice} from './deletion.js';
+import {age, bytes, command, complaint, count, counted, h, moment, patch, shell, shown, table} from './dom.js';
 import {explorer} from './explorer.js';
 import {etcdNotice, history, isEtcdPath} from './history.js';
 import {childrenOf, glimpseOf, nodeOf, orElse, statOf} from './nodes.js';
@@ -46,17 +47,18 @@ const aboutChild = (path) => statOf(path).then((stat) => [stat.numChildren > 0 &
 async function children(path, query) {
   const from = Math.max(0, Math.trunc(Number(query.from)) || 0), match = query.match ?? '';
   const listing = await childrenOf(path, {from, match, count: PAGE});
+  if (listing.total === 0) return null;
   const {names} = listing;
   const remarks = await Promise.all(names.map((name) => aboutChild(join(path, name))));
   const form = h('form', {class: 'search', onsubmit: (event) => {
     event.preventDefault();
     location.hash = link('tree', path, {...query, match: event.target.elements[0].value, from: undefined});
   }}, h('input', {type: 'search', value: match, 'aria-label': 'Filter the children by name', placeholder: 'Filter by name'}), h('button', {type: 'submit'}, 'Filter'));
-  const list = names.length === 0 ? h('p', {class: 'soft'}, match ? 'No name matches.' : 'It has no children.') : h('ul', {class: 'children'},
+  const list = names.length === 0 ? h('p', {class: 'soft'}, listing.matched === 0 ? 'No name matches.' : 'This page is empty.') : h('ul', {class: 'children'},
     names.map((name, at) => h('li', {'data-key': name}, h('a', {href: link('tree', join(path, name))}, shown(name)), h('span', {class: 'more'}, remarks[at]))));
   const total = match ? `${count(listing.matched)} of ${count(listing.total)} children` : counted(listing.total, 'child', 'children');
   return h('section', {class: 'card', 'aria-label': 'Children'}, h('h2', null, total), listing.total > 10 || match ? form : null,
-    pager(listing, path, query), list, command('ls', path));
+    pager(listing, path, query), list, shell(command('ls', path)));
 }
 
 async function asRecipe(path) {
@@ -75,7 +77,7 @@ function dataTab(node, path, query) {
   const names = {text: 'Text', json: 'JSON', hex: 'Hexadecimal'};
   return [data?.length ? h('p', {class: 'forms'}, possible.map((one) => (one === form ? h('b', null, names[one])
     : h('a', {href: link('tree', path, {...query, as: one})}, names[one])))) : null, dataView(data, form),
-    command('get', ...(form === 'hex' ? ['-x'] : []), path)];
+    shell(command('get', ...(form === 'hex' ? ['-x'] : []), path))];
 }
 
 const rights = (perms) => (perms === 31 ? 'all' : PERMISSIONS.filter(([bit]) => perms & bit).map(([, word]) => word).join(', ') || 'none');
@@ -102,7 +104,7 @@ async function statTab(node, path) {
     ['Children', count(stat.numChildren)], ['Quota', await quota(path).catch((error) => orElse(error.name === 'NoNode' ? 'none' : 'not readable')(error))]].filter(Boolean);
   const acl = node.acl ? table('ACL', [{name: 'Identity'}, {name: 'Permissions'}], node.acl.map((entry) => [
     shown(`${entry.scheme}:${entry.id}`), rights(entry.perms)])) : h('p', null, 'You may not read this ACL.');
-  return [h('dl', {class: 'facts'}, rows.map(([name, value]) => [h('dt', null, name), h('dd', null, value)])), acl, command('get', '-s', path), command('getAcl', path)];
+  return [h('dl', {class: 'facts'}, rows.map(([name, value]) => [h('dt', null, name), h('dd', null, value)])), acl, shell(command('get', '-s', path), command('getAcl', path))];
 }
 
 function actionsOf(node, path, again) {
@@ -138,17 +140,17 @@ function details({path, query: parameters}) {
     h('a', {href: link('tree', path, {...query, show: name === 'data' ? undefined : name}), 'aria-current': name === tab && 'true'}, title)));
   const facts = h('p', {class: 'soft glance'}), actions = h('p', {class: 'actions'}), about = h('div', null, h('p', {class: 'soft'}, '…'));
   const above = h('div'), below = h('div');
-  const element = h('div', {class: 'details'}, crumbs(path), facts, above,
-    h('div', {class: 'halves'}, h('section', {class: 'card', 'aria-label': 'The node'}, tabs, about, actions), below));
+  const element = h('div', {class: 'details'}, h('div', {class: 'heading'}, h('div', null, crumbs(path), facts), actions), above,
+    h('div', {class: 'halves'}, h('section', {class: 'card', 'aria-label': 'The node'}, tabs, about), below));
   const again = () => element.isConnected && dispatchEvent(new Event('hashchange'));
   // The node's own section explains a node that is missing or unreadable.
   const explained = (error) => orElse(!['NoNode', 'NoAuth'].includes(error.name) && complaint(error))(error);
 
   refresh(element, async () => {
-    const [{node, content}, known, listing] = await Promise.all([
-      readNode(path, tab, query, again), asRecipe(path).catch(orElse(null)), children(path, query).catch(explained)]);
+    const [{node, content}, known, listing, deleted] = await Promise.all([
+      readNode(path, tab, query, again), asRecipe(path).catch(orElse(null)), children(path, query).catch(explained), deletionNotice(path, query.deleted)]);
     patch(facts, node && glance(node));
-    patch(above, known);
+    patch(above, deleted, known);
     patch(about, content);
     patch(actions, node && actionsOf(node, path, again));
     patch(below, listing);
