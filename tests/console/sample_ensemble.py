@@ -1,6 +1,7 @@
 """Three servers with a light, varied load, for the manual's screenshots. Needs its own network, UTS and mount namespaces."""
 import contextlib
 import itertools
+import json
 import math
 import os
 import random
@@ -15,6 +16,8 @@ import paddock
 
 SERVERS = (1, 2, 3)
 CONTENDED_LOCK = "/locks/nightly-report"
+FLAGS = {"version": 42, "checkout": {"enabled": True, "provider": "cards-v2", "rollout": 0.25}, "regions": ["eu-west", "us-east"],
+         "cart": {"max_items": 50, "expires_after": "72h"}, "banner": None}
 Step = Callable[[paddock.Connection, random.Random], object]
 
 
@@ -103,13 +106,13 @@ def running(programs: Path, directory: Path) -> Iterator[None]:
             stack.callback(stack.enter_context(start_server(programs, directory / f"zk{number}", number)).terminate)
         deployer = connect("deploy", "10.0.3.2", 2)
         for path in ("/config/shop/flags", "/config/shop/prices", "/config/search/ranking"):
-            deployer.set(path, b'{"version": 42, "enabled": true, "regions": ["eu-west", "us-east"]}')
+            deployer.set(path, json.dumps(FLAGS).encode())
         for service, number in itertools.product(("web", "payments"), SERVERS):
             host = f"10.0.{4 if service == 'web' else 5}.{number}"
             stack.enter_context(connect(service, host, number).join(f"/services/{service}", f"{host}:443"))
         for user, host, server, step, rate in CLIENTS:
             start(repeat, connect(user, host, server), step, rate)
         for number in SERVERS:
-            start(wait_in_queue, connect("reports", f"10.0.6.{number}", 1, f"report-{number}"))
+            start(wait_in_queue, connect("reports", f"10.0.6.{number}", number, f"report-{number}"))
             stop.wait(1)  # lets them queue in the order of their names
         yield

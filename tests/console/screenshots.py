@@ -17,8 +17,9 @@ WIDTH = 1360
 BOTTOM = "return Math.ceil(Math.max(...[...document.querySelectorAll(arguments[0])].map((one) => one.getBoundingClientRect().bottom))) + 16"
 # The file, the view, texts that show that it is complete, and the elements with which the image ends.
 SCREENSHOTS = [
-    ("console.png", "health", ["All 3 servers are healthy", "p99"], "footer"),
+    ("console.png", "health", ["All 3 servers are healthy", "p99"], ".hour"),
     ("console-load.png", "load", ["Rate limits on this server", "digest:shop"], ".pairs"),
+    ("console-tree.png", "tree/config/shop/flags", ["checkout", "Change data"], ".details"),
     ("console-lock.png", f"tree{CONTENDED_LOCK}", ["report-3", "3 children"], ".details")]
 
 
