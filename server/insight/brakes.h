@@ -1,6 +1,6 @@
 // Brakes: limits that an operator sets while the server runs: so many requests or bytes a second for an
 // address, a user or a subtree. They say what may go on; whoever holds the requests waits
-// (server/zookeeper/requests/brake_queue.h).
+// (server/zookeeper/requests/delay_queue.h).
 //
 // Unit: a second of the caller's clock. Owner: the replica. Pure.
 //

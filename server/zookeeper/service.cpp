@@ -7,8 +7,8 @@
 #include "protocol/base/check.h"
 #include "protocol/client/subtree_read.h"
 #include "protocol/jute/codec.h"
-#include "server/zookeeper/requests/brake_queue.h"
 #include "server/zookeeper/requests/commit_path.h"
+#include "server/zookeeper/requests/delay_queue.h"
 #include "server/zookeeper/requests/failover.h"
 #include "server/zookeeper/requests/keep_alive.h"
 #include "server/zookeeper/status_report.h"
@@ -57,7 +57,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
     ++counters.packets_received;
     if (connection.stage == Stage::fresh) return handshake.connect(connection, bytes, now);
     if (keep_alive.intercept(connection, bytes, now)) return true;
-    if (!brakes.request(connection, bytes, now)) return false;
+    if (!delays.request(connection, bytes, now)) return false;
     keep_alive.dispatched(connection, now.monotonic);
     return true;
   }
@@ -173,16 +173,14 @@ struct Service::Impl final : replica::SessionFrontEnd {
     sessions.tick(now);
     maintenance.tick(now.monotonic);
   }
-  bool work(Now now) override {
-    return !failover.in_progress() && (throttle.let_go(now) || brakes.resume(now));
-  }
+  bool work(Now now) override { return !failover.in_progress() && delays.resume(now); }
   void shut_down(Now now) override {
     admission.lift_rate_limits();
-    brakes.let_go(now);
+    delays.release_braked(now);
     is_draining = true;
     if (failover.in_progress()) stop_serving("this server is shutting down");
   }
-  bool is_idle() const override { return throttle.held() == 0 && !brakes.is_holding(); }
+  bool is_idle() const override { return delays.throttled() == 0 && !delays.has_braked(); }
   bool is_read_only() const override {
     return sessions.is_read_only() && !sessions.serves_only_stale_readers();
   }
@@ -239,10 +237,9 @@ struct Service::Impl final : replica::SessionFrontEnd {
   GrowthFilter growth{state, server, options.limits};
   RequestPath requests{{host, server, state, options, sessions, gate, authentication, clients, replies, reads,
                         linearizable_reads, observation, refusals, keeper, growth, audit.get()}};
-  RequestThrottle throttle{options.request_throttle, requests, clients, large_requests, counters};
   Admission admission{host, requests, counters};
-  BrakeQueue brakes{{options, sessions, clients, large_requests, admission, requests, throttle}};
-  KeepAlive keep_alive{{host, sessions, clients, replies, requests, throttle}};
+  DelayQueue delays{{options, sessions, clients, large_requests, counters, admission, requests}};
+  KeepAlive keep_alive{{host, sessions, clients, replies, requests, delays}};
   CommitPath commits{{server, state, sessions, clients, replies, reads, handshake, observation, audit.get()}};
   Failover failover{{host, sessions, clients, handshake, counters.failover, remarks, audit.get()}};
 };
@@ -279,10 +276,7 @@ bool Service::client_frame(ConnectionId connection, std::string_view frame, Now 
 }
 
 void Service::client_disconnected(ConnectionId connection, Now now) {
-  if (ClientConnection* found = impl_->clients.find(connection)) {
-    impl_->brakes.disconnected(*found, now);
-    impl_->throttle.disconnected(*found, now);
-  }
+  if (ClientConnection* found = impl_->clients.find(connection)) impl_->delays.disconnected(*found, now);
   impl_->clients.drop(connection);
 }
 
@@ -385,9 +379,9 @@ bool Service::has_room(int64_t bytes) const {
 bool Service::throttled(ConnectionId connection) const {
   const ClientConnection* const found = impl_->clients.find_open(connection);
   if (found == nullptr || impl_->is_draining || !impl_->sessions.is_serving()) return true;
-  if (found->stage == Impl::Stage::joining || found->is_leaving || BrakeQueue::is_full(*found)) return true;
+  if (found->stage == Impl::Stage::joining || found->is_leaving || DelayQueue::is_full(*found)) return true;
   if (is_occupied(*found) || has_asked_enough(*found, impl_->options.limits)) return true;
-  const auto held = static_cast<int64_t>(impl_->throttle.held());
+  const int64_t held = impl_->delays.throttled();
   return found->counted > 0 &&
          std::max(impl_->counters.outstanding, held) > impl_->options.global_outstanding_limit;
 }
@@ -415,11 +409,11 @@ bool Service::may_serve_soon(Now now) const {
 }
 
 bool Service::is_braking() const {
-  return impl_->brakes.is_holding();
+  return impl_->delays.has_braked();
 }
 
 void Service::let_braked_go(Now now) {
-  impl_->brakes.let_go(now);
+  impl_->delays.release_braked(now);
 }
 
 // --- Maintenance

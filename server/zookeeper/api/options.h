@@ -76,7 +76,7 @@ struct ThrottleOptions {
   int64_t renewed_session_weight = 2;
 };
 
-// ZooKeeper's request_throttle_* (requests/request_throttle.h).
+// ZooKeeper's request_throttle_* (requests/delay_queue.h).
 struct RequestThrottleOptions {
   int64_t max_requests = 0;  // 0: no limit
   bool drops_late = false;   // closes a connection whose request has waited for its session timeout

@@ -107,12 +107,11 @@ struct ClientConnection {
   int64_t long_reads = 0;  // of `waiting`
   int64_t waiting_bytes = 0;
   size_t promised_bytes = 0;  // the `response_bytes` of `waiting`
-  int64_t braked = 0;         // delayed requests (brake_queue.h), which have not reached `waiting` yet
+  int64_t braked = 0;         // delayed requests (delay_queue.h), which have not reached `waiting` yet
   int64_t braked_bytes = 0;
-  bool is_braked_full = false;    // the connection is not read because of those
+  int32_t throttled_pings = 0;
   bool has_backlog = false;       // its frames arrived earlier; the host reports when the client is heard
   bool has_unread_input = false;  // the host has heard the client since its last frame
-  bool is_stale = false;          // the request at hand has waited, so it does not renew the session
   int64_t syncs = 0;              // of `waiting`, those that the leader has not confirmed
   uint64_t read_round = 0;        // the last one that a read of it has waited for
   // Rule "pings pass waiting requests" (keep_alive.h)

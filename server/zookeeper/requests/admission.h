@@ -1,7 +1,7 @@
 // Admission decides whether a request may proceed now. Two things delay it: an operator's rate limit
 // (server/insight/brakes.h), and the replica's write window (rule "writers wait for a quorum").
 //
-// Owner: Service. Threads: the loop thread. BrakeQueue holds the requests that it delays.
+// Owner: Service. Threads: the loop thread. DelayQueue holds the requests that it delays.
 //
 // Invariants
 // 1. No write is forced through a full window.

@@ -166,7 +166,7 @@ bool Failover::resubmits(uint64_t tag, replica::Request& request, Now now) {
   }
   const bool is_local = request.session_check == ErrorCode::ephemeral_on_local_session;
   if (!closes && !is_local && request.type != OpCode::create_session)
-    request.session_check = parts_.sessions.check(*connection, now);
+    request.session_check = parts_.sessions.check(*connection, connection->has_backlog, now);
   ++parts_.stats.writes_resubmitted;
   return true;
 }

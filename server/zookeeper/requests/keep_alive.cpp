@@ -46,12 +46,12 @@ bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view fr
     const bool is_answered = connection.pings_read_ahead > connection.pings_owed;
     --connection.pings_read_ahead;
     if (is_answered) {
-      parts_.requests.heard(connection, now);
+      parts_.requests.heard(connection, connection.has_backlog, now);
       return true;
     }
     --connection.pings_owed;  // it takes its place like any other ping
   } else if (match_early_responses(connection, 1) > 0) {
-    parts_.requests.heard(connection, now);
+    parts_.requests.heard(connection, connection.has_backlog, now);
     return true;
   }
   if (!is_busy(connection)) return false;
@@ -60,7 +60,7 @@ bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view fr
     return false;
   }
   ++connection.pings_owed;
-  parts_.requests.heard(connection, now);
+  parts_.requests.heard(connection, connection.has_backlog, now);
   answer_pings(connection, now.monotonic);
   return true;
 }
@@ -109,11 +109,10 @@ void KeepAlive::backlog(ClientConnection& connection, bool heard, bool remains, 
   if (heard && connection.stage == Stage::established) {
     connection.heard_at = now.monotonic;
     connection.has_unread_input = true;
-    connection.is_stale = false;
-    if (parts_.sessions.is_serving()) parts_.requests.heard(connection, now);
+    if (parts_.sessions.is_serving()) parts_.requests.heard(connection, /*is_stale=*/false, now);
     watch(connection);
   }
-  connection.is_stale = connection.has_backlog = remains;
+  connection.has_backlog = remains;
 }
 
 void KeepAlive::backlog_pings(ClientConnection& connection, int32_t count, Now now) {
@@ -196,7 +195,7 @@ bool KeepAlive::is_about_to_disconnect(const ClientConnection& connection, Insta
 void KeepAlive::answer_pings(ClientConnection& connection, Instant now) {
   if (!may_answer(connection, now)) return;
   connection.pings_owed += parts_.clients.remove_pings(connection);
-  if (is_busy(connection)) connection.pings_owed += parts_.throttle.remove_pings(connection);
+  if (is_busy(connection)) connection.pings_owed += parts_.delays.remove_pings(connection);
   for (; connection.pings_owed > 0; --connection.pings_owed) respond(connection, now);
 }
 

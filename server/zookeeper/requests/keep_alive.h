@@ -4,7 +4,7 @@
 // Owner: Service. Threads: the loop thread.
 //
 // Invariants
-// 1. Each ping gets one response. It overtakes requests that BrakeQueue holds, and requests that have waited
+// 1. Each ping gets one response. It overtakes braked requests (DelayQueue), and requests that have waited
 //    for a twelfth of the session timeout while the ensemble makes progress, if the client has received
 //    nothing for a third of the timeout. Otherwise it keeps its place.
 // 2. A client that keeps sending requests sends no pings. It gets an unrequested ping response only in the
@@ -21,8 +21,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/zookeeper/requests/request_path.h"
-#include "server/zookeeper/requests/request_throttle.h"
+#include "server/zookeeper/requests/delay_queue.h"
 
 namespace paddock::zookeeper {
 
@@ -35,7 +34,7 @@ class KeepAlive {
     ClientTable& clients;
     ReplyWriter& replies;
     RequestPath& requests;
-    RequestThrottle& throttle;
+    DelayQueue& delays;
   };
   explicit KeepAlive(const Parts& parts) : parts_(parts) {}
 

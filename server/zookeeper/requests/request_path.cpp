@@ -28,7 +28,8 @@ std::optional<RequestHead> RequestHead::of(std::string_view frame) {
   return RequestHead{xid, type};
 }
 
-bool RequestPath::request(ClientConnection& connection, std::string_view frame, Now now, Instant arrived) {
+bool RequestPath::request(ClientConnection& connection, std::string_view frame, bool is_stale, Now now,
+                          Instant arrived) {
   const auto head = RequestHead::of(frame);
   if (!head) return false;
   const auto [xid, type] = *head;
@@ -52,14 +53,15 @@ bool RequestPath::request(ClientConnection& connection, std::string_view frame, 
     case OpKind::read:
     case OpKind::leader_sync:
     case OpKind::write:
-      admit(connection, {xid, type, arrived, static_cast<int64_t>(frame.size())}, body, now);
+      admit(connection, {xid, type, arrived, static_cast<int64_t>(frame.size())}, body, is_stale, now);
       return true;
   }
   return false;
 }
 
-void RequestPath::admit(ClientConnection& connection, const Asked& asked, std::string_view body, Now now) {
-  ErrorCode session = check_session(connection, now);
+void RequestPath::admit(ClientConnection& connection, const Asked& asked, std::string_view body,
+                        bool is_stale, Now now) {
+  ErrorCode session = check_session(connection, is_stale, now);
   if (session == ErrorCode::session_expired) return drop_request(connection);
   const bool local = session == ErrorCode::ephemeral_on_local_session;
   if (asked.type == OpCode::close_session) {
@@ -81,14 +83,14 @@ void RequestPath::drop_request(ClientConnection& connection) {
   if (!connection.closes_session) parts_.clients.close(connection);
 }
 
-ErrorCode RequestPath::check_session(ClientConnection& connection, Now now) {
+ErrorCode RequestPath::check_session(ClientConnection& connection, bool is_stale, Now now) {
   LocalSessions* const local = parts_.sessions.local();
-  const bool is_local = local != nullptr &&
-                        (connection.is_stale ? local->has(connection.session)
-                                             : local->touch(connection.session, connection.timeout_ms, now));
+  const bool is_local =
+      local != nullptr && (is_stale ? local->has(connection.session)
+                                    : local->touch(connection.session, connection.timeout_ms, now));
   const ErrorCode session =
-      is_local ? ErrorCode::ephemeral_on_local_session : parts_.sessions.check(connection, now);
-  if (session != ErrorCode::session_expired && !connection.is_stale) parts_.gate.note_touch(connection, now);
+      is_local ? ErrorCode::ephemeral_on_local_session : parts_.sessions.check(connection, is_stale, now);
+  if (session != ErrorCode::session_expired && !is_stale) parts_.gate.note_touch(connection, now);
   return session;
 }
 
@@ -113,7 +115,7 @@ void RequestPath::sync(ClientConnection& connection, const Asked& asked, std::st
   if (const ErrorCode refusal = parts_.sessions.refusal(asked.type, body); refusal != ErrorCode::ok) {
     return refuse(connection, asked, refusal, now);
   }
-  if (connection.may_need_claim) claim_session(parts_.host, parts_.sessions, connection, asked, now);
+  if (connection.may_need_claim) claim_session(parts_.host, connection, asked, ErrorCode::ok, now);
   if (body == client::proof_question()) connection.asks_for_proofs = true;
   parts_.clients.push(connection, {Kind::sync, asked, std::string(body), {}});
   parts_.host.submit(connection.id.value,
@@ -159,7 +161,7 @@ void RequestPath::submit(ClientConnection& connection, const Asked& asked, OpCod
     session_check = ErrorCode::ok;
   }
   if (connection.may_need_claim && asked.type != OpCode::close_session)
-    claim_session(parts_.host, parts_.sessions, connection, asked, now);
+    claim_session(parts_.host, connection, asked, session_check, now);
   parts_.clients.push(connection, {Kind::write, asked, std::move(marks), {}});
   if (parts_.audit) parts_.audit->asked(connection, asked, body);
   parts_.host.submit(connection.id.value,
@@ -167,7 +169,8 @@ void RequestPath::submit(ClientConnection& connection, const Asked& asked, OpCod
 }
 
 void RequestPath::turn_away(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now) {
-  if (check_session(connection, now) == ErrorCode::session_expired) return drop_request(connection);
+  if (check_session(connection, connection.has_backlog, now) == ErrorCode::session_expired)
+    return drop_request(connection);
   refuse(connection, asked, refusal, now);
 }
 
@@ -193,7 +196,9 @@ void RequestPath::end_reader(ClientConnection& connection, const Asked& asked, N
 void RequestPath::end_session(ClientConnection& connection, Xid xid, Now now) {
   if (!parts_.sessions.is_serving()) return;
   if (parts_.sessions.is_local(connection.session)) return parts_.sessions.local()->end(connection.session);
-  if (parts_.sessions.is_read_only() || check_session(connection, now) == ErrorCode::session_expired) return;
+  if (parts_.sessions.is_read_only() ||
+      check_session(connection, connection.has_backlog, now) == ErrorCode::session_expired)
+    return;
   parts_.host.submit(0, {connection.session, xid, OpCode::close_session, {}, connection.identities}, now);
 }
 

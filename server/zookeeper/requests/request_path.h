@@ -49,19 +49,21 @@ class RequestPath {
   explicit RequestPath(const Parts& parts) : parts_(parts) {}
 
   // Requires: the connection is established. False: the frame is malformed, and the connection must be
-  // dropped.
-  bool request(ClientConnection& connection, std::string_view frame, Now now, Instant arrived);
+  // dropped. `is_stale`: the request has waited since its client was heard, so it does not renew the session.
+  bool request(ClientConnection& connection, std::string_view frame, bool is_stale, Now now, Instant arrived);
   // Whether the replica's backpressure delays this request (rule "writers wait for a quorum").
   bool must_wait(const ClientConnection& connection, client::OpCode type, size_t frame_bytes) const;
-  // A request has arrived that is executed later. It renews the session now.
-  void heard(ClientConnection& connection, Now now) { check_session(connection, now); }
+  // A request has arrived that is executed later. It renews the session now, unless it is stale.
+  void heard(ClientConnection& connection, bool is_stale, Now now) {
+    check_session(connection, is_stale, now);
+  }
   // Answers the request with `refusal`, in its turn.
   void turn_away(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now);
   // Submits the closeSession of a client that has disconnected.
   void end_session(ClientConnection& connection, Xid xid, Now now);
 
  private:
-  void admit(ClientConnection& connection, const Asked& asked, std::string_view body, Now now);
+  void admit(ClientConnection& connection, const Asked& asked, std::string_view body, bool is_stale, Now now);
   void read(ClientConnection& connection, const Asked& asked, std::string_view body, Now now);
   void sync(ClientConnection& connection, const Asked& asked, std::string_view body, Now now);
   void write(ClientConnection& connection, const Asked& given, std::string_view body, ErrorCode session_check,
@@ -71,7 +73,7 @@ class RequestPath {
               std::string marks, ErrorCode session_check, Now now);
   void refuse(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now);
   // As Sessions::check(). ephemeral_on_local_session: the session is alive and local.
-  ErrorCode check_session(ClientConnection& connection, Now now);
+  ErrorCode check_session(ClientConnection& connection, bool is_stale, Now now);
   void drop_request(ClientConnection& connection);
   void end_local(ClientConnection& connection, const Asked& asked, Now now);
   void end_reader(ClientConnection& connection, const Asked& asked, Now now);

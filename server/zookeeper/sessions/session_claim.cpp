@@ -14,8 +14,8 @@ constexpr int32_t kClaimXids = 0x10000;
 
 }  // namespace
 
-void claim_session(replica::SessionHost& host, Sessions& sessions, ClientConnection& connection,
-                   const Asked& request, Now now) {
+void claim_session(replica::SessionHost& host, ClientConnection& connection, const Asked& request,
+                   ErrorCode session_check, Now now) {
   connection.may_need_claim = false;
   const bool has_restarted_xids = request.xid.value <= connection.counters.received;
   if (request.type != client::OpCode::sync && !has_restarted_xids) return;
@@ -24,10 +24,8 @@ void claim_session(replica::SessionHost& host, Sessions& sessions, ClientConnect
   jute::Writer writer(body);
   client::encode_multi(writer, {{client::OpCode::check, client::CheckVersionRequest{"/", -1}}});
   const Xid cxid{kFirstClaimXid + static_cast<int32_t>(host.server().self.value % kClaimXids)};
-  host.submit(0,
-              {connection.session, cxid, client::OpCode::multi, body, connection.identities,
-               sessions.check(connection, now)},
-              now);
+  host.submit(
+      0, {connection.session, cxid, client::OpCode::multi, body, connection.identities, session_check}, now);
 }
 
 bool is_claim_xid(int32_t cxid) {

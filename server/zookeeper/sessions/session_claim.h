@@ -15,8 +15,9 @@ namespace paddock::zookeeper {
 
 // Submits a claim, with the tag 0, if `request` needs one. To be called before the first write or sync of a
 // connection that has resumed its session is submitted (ClientConnection::may_need_claim).
-void claim_session(replica::SessionHost& host, Sessions& sessions, ClientConnection& connection,
-                   const Asked& request, Now now);
+// `session_check`: the result of Sessions::check() for that request.
+void claim_session(replica::SessionHost& host, ClientConnection& connection, const Asked& request,
+                   ErrorCode session_check, Now now);
 
 // Whether the cxid is that of any server's claims.
 bool is_claim_xid(int32_t cxid);

@@ -14,8 +14,8 @@ Sessions::Sessions(replica::SessionHost& host, ClientTable& clients, Remarks& re
   if (host.settings().local_sessions) local_.emplace(host.settings().tick_ms, now);
 }
 
-ErrorCode Sessions::check_reader(const ClientConnection& connection, Now now) {
-  if (connection.is_stale) return readers_.check(connection.session, replica::kOwnClients);
+ErrorCode Sessions::check_reader(const ClientConnection& connection, bool is_stale, Now now) {
+  if (is_stale) return readers_.check(connection.session, replica::kOwnClients);
   return readers_.admit(connection.session, replica::kOwnClients, connection.timeout_ms, now);
 }
 

@@ -44,9 +44,9 @@ class Sessions {
   // --- These require is_serving().
   // Checks a session that is not local, and renews it unless the request is stale. session_expired: it has
   // ended or is ending. session_moved: another server serves it.
-  ErrorCode check(const ClientConnection& connection, Now now) {
-    if (is_read_only_) return check_reader(connection, now);
-    return host_.check_session(connection.session, connection.timeout_ms, !connection.is_stale, now);
+  ErrorCode check(const ClientConnection& connection, bool is_stale, Now now) {
+    if (is_read_only_) return check_reader(connection, is_stale, now);
+    return host_.check_session(connection.session, connection.timeout_ms, !is_stale, now);
   }
   // As SessionHost::resume_session().
   std::optional<bool> resume(const ClientConnection& connection, Now now);
@@ -72,7 +72,7 @@ class Sessions {
   void clear();
 
  private:
-  ErrorCode check_reader(const ClientConnection& connection, Now now);
+  ErrorCode check_reader(const ClientConnection& connection, bool is_stale, Now now);
 
   replica::SessionHost& host_;
   const replica::ServerState& server_;

@@ -1,4 +1,4 @@
-#include "server/zookeeper/requests/brake_queue.h"
+#include "server/zookeeper/requests/delay_queue.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -1,5 +1,3 @@
-#include "server/zookeeper/requests/request_throttle.h"
-
 #include <catch2/catch.hpp>
 
 #include "protocol/client/records.h"
