@@ -34,7 +34,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
     if (server.is_restoring || server.is_state_suspect || options.linearizable_reads ||
         failover.in_progress())
       return false;
-    if (connection.stage == Stage::fresh) {
+    if (connection.stage() == Stage::fresh) {
       const auto request = jute::decoded<client::ConnectRequest>(frame);
       if (!request || request->protocol_version != client::kProtocolOfStaleReaders) return false;
       sessions.consider_stale_reads(now);
@@ -43,8 +43,8 @@ struct Service::Impl final : replica::SessionFrontEnd {
   }
 
   bool frame(ClientConnection& connection, std::string_view bytes, Now now) {
-    if (connection.stage == Stage::closing) return true;
-    if (is_draining || connection.stage == Stage::joining) return false;
+    if (connection.stage() == Stage::closing) return true;
+    if (is_draining || connection.stage() == Stage::joining) return false;
     if (!serves_clients() && !serves_stale_reader(connection, bytes, now)) {
       const char* const reason = server.is_state_suspect                 ? replica::kSuspectRemark
                                  : !server.has_leader && !is_read_only() ? "it has no leader"
@@ -55,7 +55,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
     }
     ++connection.counters.received;
     ++counters.packets_received;
-    if (connection.stage == Stage::fresh) return handshake.connect(connection, bytes, now);
+    if (connection.stage() == Stage::fresh) return handshake.connect(connection, bytes, now);
     if (keep_alive.intercept(connection, bytes, now)) return true;
     if (!delays.request(connection, bytes, now)) return false;
     keep_alive.dispatched(connection, now.monotonic);
@@ -80,7 +80,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
     growth.before(txn);
     ClientConnection* const author =
         has_history ? clients.serving(SessionId{txn.header.session_id}) : nullptr;
-    return author != nullptr ? history::LocalAuthor{author->identities.get(), &author->author}
+    return author != nullptr ? history::LocalAuthor{author->identities().get(), &author->author}
                              : history::LocalAuthor{};
   }
   void applied(const txn::Txn& txn, std::string_view bytes, znode::ApplyResult& result,
@@ -154,7 +154,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
 
   void session_resumed(uint64_t tag, bool is_alive, Now now) override {
     ClientConnection* const connection = clients.find(ConnectionId{tag});
-    if (connection != nullptr && connection->stage == Stage::joining)
+    if (connection != nullptr && connection->stage() == Stage::joining)
       handshake.session_resumed(*connection, is_alive, now);
   }
   void session_expired(SessionId session) override { remarks.expired(session, clients.serving(session)); }
@@ -264,7 +264,7 @@ void Service::client_certified(ConnectionId connection, std::string_view subject
     proved.push_back({"super", std::string(subject)});
   if (impl_->options.access.reader_subjects.contains(subject) && !znode::is_super_user(proved))
     proved.push_back({std::string(znode::kReaderScheme), std::string(subject)});
-  add_identities(*found, proved);
+  found->add_identities(proved);
 }
 
 bool Service::client_frame(ConnectionId connection, std::string_view frame, Now now) {
@@ -320,7 +320,7 @@ size_t Service::held_output_bytes() const {
 
 size_t Service::held_output_bytes(ConnectionId connection) const {
   const ClientConnection* const found = impl_->clients.find(connection);
-  return found != nullptr ? found->output.size() + found->promised_bytes : 0;
+  return found != nullptr ? found->held_bytes() : 0;
 }
 
 size_t Service::shared_output_bytes(ConnectionId connection) const {
@@ -335,7 +335,7 @@ size_t Service::outdated_output_bytes() const {
 size_t Service::response_bytes(ConnectionId connection, std::string_view frame) const {
   const ClientConnection* const found = impl_->clients.find_open(connection);
   const auto head = RequestHead::of(frame);
-  if (found == nullptr || found->stage != Impl::Stage::established || !head) return 0;
+  if (found == nullptr || found->stage() != Impl::Stage::established || !head) return 0;
   return impl_->reads.response_bytes(*found, head->type, frame.substr(RequestHead::kBytes));
 }
 
@@ -379,10 +379,10 @@ bool Service::has_room(int64_t bytes) const {
 bool Service::throttled(ConnectionId connection) const {
   const ClientConnection* const found = impl_->clients.find_open(connection);
   if (found == nullptr || impl_->is_draining || !impl_->sessions.is_serving()) return true;
-  if (found->stage == Impl::Stage::joining || found->is_leaving || DelayQueue::is_full(*found)) return true;
-  if (is_occupied(*found) || has_asked_enough(*found, impl_->options.limits)) return true;
+  if (found->stage() == Impl::Stage::joining || found->is_leaving || DelayQueue::is_full(*found)) return true;
+  if (found->is_occupied() || found->has_asked_enough(impl_->options.limits)) return true;
   const int64_t held = impl_->delays.throttled();
-  return found->counted > 0 &&
+  return found->outstanding() > 0 &&
          std::max(impl_->counters.outstanding, held) > impl_->options.global_outstanding_limit;
 }
 
@@ -396,8 +396,8 @@ bool Service::is_rate_limited(ConnectionId connection) const {
 int64_t Service::max_upload_wait_ms(ConnectionId connection) const {
   const ClientConnection* const found = impl_->clients.find(connection);
   if (found == nullptr) return 0;
-  const bool has_nodes = impl_->host.state().tree().ephemerals_held(found->session.value).nodes > 0;
-  return has_nodes ? found->timeout_ms : 0;
+  const bool has_nodes = impl_->host.state().tree().ephemerals_held(found->session().value).nodes > 0;
+  return has_nodes ? found->timeout_ms() : 0;
 }
 
 bool Service::is_serving() const {
@@ -466,7 +466,7 @@ void close_if_role_changes(ClientTable& clients, const AccessOptions& before, co
   };
   std::vector<ConnectionId> affected;
   clients.for_each([&](const ClientConnection& connection) {
-    if (std::ranges::any_of(*connection.identities, changes)) affected.push_back(connection.id);
+    if (std::ranges::any_of(*connection.identities(), changes)) affected.push_back(connection.id);
   });
   for (const ConnectionId id : affected) {
     if (ClientConnection* const connection = clients.find_open(id)) clients.close(*connection);
@@ -507,7 +507,7 @@ DumpStatus Service::dump(Now now) const {
 size_t Service::watches(size_t first, size_t paths, WatchList& list) const {
   return impl_->watches.for_each_data(first, paths, [&](std::string_view path, ConnectionId watcher) {
     if (const ClientConnection* connection = impl_->clients.find(watcher))
-      list.add(path, connection->session);
+      list.add(path, connection->session());
   });
 }
 

@@ -49,14 +49,14 @@ ConnectionStatus report_connection(const ClientConnection& connection) {
   const ConnectionCounters& counters = connection.counters;
   ConnectionStatus status;
   status.id = connection.id;
-  status.session = connection.session;
-  status.user = user_among(*connection.identities);
+  status.session = connection.session();
+  status.user = user_among(*connection.identities());
   status.last_op = operation_of(counters.last_op).short_name;
-  status.outstanding = connection.counted;
+  status.outstanding = connection.outstanding();
   status.received = counters.received;
   status.sent = counters.sent;
   status.established_ms = connection.connected_at.ms;
-  status.timeout_ms = connection.timeout_ms;
+  status.timeout_ms = connection.timeout_ms();
   status.last_xid = counters.last_xid;
   status.last_zxid = counters.last_zxid;
   status.last_response_ms = counters.last_response.ms();

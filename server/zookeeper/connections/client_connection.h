@@ -1,15 +1,20 @@
 // ClientConnection: the state of one client connection, and the queue of its requests.
 //
+// Owner: ClientTable. It alone queues requests, takes output and closes the connection, because it keeps the
+// totals of all connections. Threads: the loop thread.
+//
 // Invariants
-// 1. `waiting` holds the accepted and unanswered requests in their order of arrival. Its head waits for
+// 1. waiting() holds the accepted and unanswered requests in their order of arrival. Its head waits for
 //    something outside the queue. Any other request is answered as soon as it is the head.
 // 2. Identities are only added. A request keeps the list that the connection had when it arrived.
+// 3. The stage only advances, and the timeout only shrinks after join().
 //
 // Example. A client sends create, getData, setData and getData without waiting. Both writes go to the leader
 // at once, and the queue is [write, read, write, read]. When the first transaction is applied, the create and
 // the first getData are answered. That read cannot see the setData, which is applied later.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -18,7 +23,9 @@
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"
+#include "protocol/client/freshness.h"
 #include "protocol/client/opcode.h"
+#include "protocol/client/records.h"
 #include "protocol/sasl/exchange.h"
 #include "server/history/recorder.h"
 #include "server/insight/sample.h"
@@ -66,7 +73,12 @@ struct WaitingRequest {
 // The first request decides it (requests/keeper_extensions.h).
 enum class Dialect : uint8_t { unknown, zookeeper, keeper };
 
-struct ClientConnection {
+// A connection with this much output waits for the next batch. 64 KiB of pipelined reads can ask for
+// gigabytes.
+inline constexpr size_t kMaxBatchOutput = 1 << 20;
+
+class ClientConnection {
+ public:
   enum class Stage : uint8_t {
     fresh,        // the connect request is still to come
     joining,      // its session is being set up; nothing else is read
@@ -74,110 +86,205 @@ struct ClientConnection {
     closing       // nothing is read any more; closed when its output is flushed
   };
 
-  // Fixed at construction
-  ConnectionId id;
-  WallTime connected_at;
-  // The session
-  Stage stage = Stage::fresh;
-  SessionId session;
-  int32_t timeout_ms = 0;
-  Instant joined_at;             // the time of the connect request
-  bool told_read_only = false;   // the connect request had the byte, so the response has it
-  bool is_operator = false;      // stays during a drain (maintenance.h)
-  bool is_leaving = false;       // is no longer read, and closes after its last response
-  bool asks_for_proofs = false;  // has asked whether syncs make reads linearizable (freshness.h)
-  Dialect dialect = Dialect::unknown;
-  bool has_write_flags = false;  // it was told that Keeper's writes are available
-  // Rule "moved sessions"
-  Zxid last_zxid_seen;          // from its connect request
-  bool may_have_moved = false;  // the session's last transaction came from another server
-  bool may_need_claim = false;  // it has resumed its session, and has not written or synced since
-  // Rule "responses renew sessions" (response_gate.h)
-  Instant touched_at;           // when this server last touched the session
-  Instant renewed_at;           // the touch on which the last response relied
-  uint64_t renewal_round = 0;   // output waits until the leader has confirmed this round
-  bool closes_session = false;  // the client has sent closeSession
-  SharedIdentities identities;
-  std::unique_ptr<sasl::Exchange> login;  // once it has begun
-  znode::WithheldEvents withheld;         // until it has authenticated (read_path.h)
-  size_t counted_withheld = 0;            // its share of ClientTable::withheld_watches()
-  // Requests
-  std::deque<WaitingRequest> waiting;
-  int64_t counted = 0;     // those with xid > 0, of `waiting` and of what the throttle holds
-  int64_t long_reads = 0;  // of `waiting`
-  int64_t waiting_bytes = 0;
-  size_t promised_bytes = 0;  // the `response_bytes` of `waiting`
-  int64_t braked = 0;         // delayed requests (delay_queue.h), which have not reached `waiting` yet
-  int64_t braked_bytes = 0;
-  int32_t throttled_pings = 0;
-  bool has_backlog = false;       // its frames arrived earlier; the host reports when the client is heard
-  bool has_unread_input = false;  // the host has heard the client since its last frame
-  int64_t syncs = 0;              // of `waiting`, those that the leader has not confirmed
-  uint64_t read_round = 0;        // the last one that a read of it has waited for
-  // Rule "pings pass waiting requests" (keep_alive.h)
-  Instant heard_at;              // when bytes of the client last arrived
-  Instant sent_at;               // when output last left
-  Instant busy_since;            // it has had unanswered requests ever since
-  int32_t pings_queued = 0;      // of `waiting`
-  int32_t pings_owed = 0;        // unanswered, and not in `waiting`
-  int32_t pings_read_ahead = 0;  // reported by the host, which has yet to deliver their frames
-  bool is_watched = false;
-  // Output since the last take_outputs()
-  std::string output;
-  znode::SharedOutput shared;   // the parts that `output` omits
-  size_t counted_output = 0;    // the size of `output` in ClientTable::held_bytes()
-  size_t event_bytes = 0;       // of `output`
-  size_t last_output_size = 0;  // the initial capacity of the next batch
-  bool due = false;
-  bool is_cut_off = false;                 // it closes with ClientOutput::reset
-  bool awaits_room = false;                // a piece of the stream was taken; `due` stays set meanwhile
-  std::unique_ptr<ResponseStream> stream;  // while `output` lacks values
-  ConnectionCounters counters;
-  history::AuthorMark author;                          // in the change history
-  std::shared_ptr<const insight::Requester> known_as;  // in the load sample; made on first use
+  ClientConnection(ConnectionId id, std::string_view address, WallTime now)
+      : id(id),
+        connected_at(now),
+        identities_(std::make_shared<const znode::Identities>(1, znode::ip_identity(address))) {}
 
-  const std::string& address() const { return identities->front().id; }
-  size_t output_bytes() const {
-    return output.size() + shared.bytes + (stream ? stream->omitted_bytes() : 0);
+  // --- The session
+  Stage stage() const { return stage_; }
+  SessionId session() const { return session_; }
+  int32_t timeout_ms() const { return timeout_ms_; }
+  Instant joined_at() const { return joined_at_; }
+  Zxid last_zxid_seen() const { return last_zxid_seen_; }
+  bool has_read_only_field() const { return has_read_only_field_; }
+  // Its connect request is accepted. `timeout_ms`: as negotiated.
+  void join(const client::ConnectRequest& request, int32_t timeout_ms, Instant now) {
+    stage_ = Stage::joining;
+    timeout_ms_ = timeout_ms;
+    last_zxid_seen_ = Zxid{request.last_zxid_seen};
+    has_read_only_field_ = request.read_only.has_value();
+    joined_at_ = keep_alive.busy_since_ = gate.touched_at_ = gate.renewed_at_ = now;
   }
+  void limit_timeout(int32_t timeout_ms) { timeout_ms_ = std::min(timeout_ms_, timeout_ms); }
+  void establish() { stage_ = Stage::established; }
+
+  // --- Identities
+  const SharedIdentities& identities() const { return identities_; }
+  const std::string& address() const { return identities_->front().id; }
+  // Waiting requests keep the old list.
+  void add_identities(const znode::Identities& proved) {
+    znode::Identities all = *identities_;
+    all.insert(all.end(), proved.begin(), proved.end());
+    identities_ = std::make_shared<const znode::Identities>(std::move(all));
+    observation.known_as_.reset();
+  }
+
+  // --- Requests
+  const std::deque<WaitingRequest>& waiting() const { return waiting_; }
+  int64_t waiting_bytes() const { return totals_.bytes; }
+  // The requests with a positive xid that wait here, or are throttled.
+  int64_t outstanding() const {
+    return totals_.outstanding + (stage_ == Stage::closing ? 0 : delays.counted_);
+  }
+  // The requests that wait for a rate limit or the write window, before they reach waiting().
+  int64_t braked() const { return delays.braked_; }
+  // The leader has confirmed the oldest unconfirmed sync. `is_proof`: its syncs make reads linearizable.
+  // False: there is none.
+  bool confirm_sync(bool is_proof) {
+    const auto sync = std::ranges::find(waiting_, WaitingRequest::Kind::sync, &WaitingRequest::kind);
+    if (sync == waiting_.end()) return false;
+    sync->kind = WaitingRequest::Kind::synced;
+    if (is_proof && sync->body == client::proof_question()) sync->body = client::proof_answer();
+    --totals_.syncs;
+    return true;
+  }
+  // The reads before the first request for which `is_later` holds need not wait for their round any more.
+  template <class Predicate>
+  void prove_reads_before(const Predicate& is_later) {
+    for (WaitingRequest& request : waiting_) {
+      if (is_later(request)) return;
+      if (request.kind == WaitingRequest::Kind::unproven) request.kind = WaitingRequest::Kind::read;
+    }
+  }
+  // The next request must not be read yet.
+  bool is_occupied() const {
+    if (stream_ || output_bytes() > kMaxBatchOutput) return true;
+    // A write after a sync could commit before the sync is confirmed. Its response would then have to wait,
+    // and would carry an outdated zxid.
+    if (totals_.syncs > 0) return true;
+    // The queue is served without a break, so it may hold only one long read.
+    return totals_.long_reads > 0;
+  }
+  bool has_asked_enough(const ClientLimits& limits) const {
+    return (limits.requests > 0 && std::ssize(waiting_) >= limits.requests) ||
+           (limits.request_bytes > 0 && totals_.bytes >= limits.request_bytes);
+  }
+
+  // --- Signs of life (keep_alive.h)
+  Instant heard_at() const { return heard_at_; }
+  void hear(Instant now) { heard_at_ = now; }
+  // Its frames have arrived earlier, and the host reports when the client is heard.
+  bool has_backlog() const { return keep_alive.has_backlog_; }
+  Instant sent_at() const { return gate.sent_at_; }
+
+  // --- Output since the last take_outputs(). ClientTable::output() appends to it.
+  const std::string& output() const { return output_; }
+  size_t output_bytes() const {
+    return output_.size() + shared.bytes + (stream_ ? stream_->omitted_bytes() : 0);
+  }
+  // The memory of output(), and of the responses that queued reads will get.
+  size_t held_bytes() const { return output_.size() + totals_.promised_bytes; }
+  bool is_due() const { return is_due_; }
+  void count_event(size_t bytes) { event_bytes_ += bytes; }
+  bool has_response() const { return output_.size() > event_bytes_; }
   void truncate_output(size_t size) {
-    output.resize(size);
+    output_.resize(size);
     shared.truncate(size);
   }
+  // Null unless output() lacks values.
+  const ResponseStream* stream() const { return stream_.get(); }
+  // The last response lacks these values of the tree at `zxid`.
+  void add_omissions(const znode::Omissions& omissions, PinnedValues& values, Zxid zxid) {
+    if (!stream_) stream_ = std::make_unique<ResponseStream>(values, zxid);
+    stream_->add(omissions);
+  }
+
+  const ConnectionId id;
+  const WallTime connected_at;
+
+  // --- Facts that are part of no invariant
+  bool is_operator = false;      // stays during a drain (maintenance.h)
+  bool is_leaving = false;       // is no longer read, and closes after its last response
+  bool is_cut_off = false;       // it closes with ClientOutput::reset
+  bool asks_for_proofs = false;  // has asked whether syncs make reads linearizable (freshness.h)
+  bool closes_session = false;   // the client has sent closeSession
+  bool may_have_moved = false;   // the session's last transaction came from another server
+  bool may_need_claim = false;   // it has resumed its session, and has not written or synced since
+  Dialect dialect = Dialect::unknown;
+  ConnectionCounters counters;
+
+  // --- What other modules fill in
+  znode::SharedOutput shared;      // the parts that output() omits
+  znode::WithheldEvents withheld;  // until it has authenticated (read_path.h)
+  history::AuthorMark author;      // in the change history
+
+  // --- Each of these belongs to the class that it befriends. Keeping it here saves a lookup per request.
+  class {
+    friend class KeepAlive;
+    friend ClientConnection;
+    Instant busy_since_;            // it has had unanswered requests ever since
+    int32_t pings_owed_ = 0;        // unanswered, and not in waiting()
+    int32_t pings_read_ahead_ = 0;  // reported by the host, which has yet to deliver their frames
+    bool has_backlog_ = false;
+    bool has_unread_input_ = false;  // the host has heard the client since its last frame
+    bool is_watched_ = false;
+  } keep_alive;
+  class {
+    friend class DelayQueue;
+    friend ClientConnection;
+    int64_t braked_ = 0;
+    int64_t braked_bytes_ = 0;
+    int32_t counted_ = 0;  // throttled requests with a positive xid
+    int32_t pings_ = 0;    // throttled
+  } delays;
+  class {
+    friend class ResponseGate;
+    friend ClientConnection;
+    Instant touched_at_;          // when this server last touched the session
+    Instant renewed_at_;          // the touch on which the last response relied
+    Instant sent_at_;             // when output last left
+    uint64_t renewal_round_ = 0;  // output waits until the leader has confirmed this round
+  } gate;
+  class {
+    friend class Observation;
+    friend ClientConnection;
+    std::shared_ptr<const insight::Requester> known_as_;  // made on first use
+  } observation;
+  class {
+    friend class Authentication;
+    std::unique_ptr<sasl::Exchange> login_;  // once it has begun
+  } authentication;
+  class {
+    friend class LinearizableReads;
+    uint64_t round_ = 0;  // the last one that a read has waited for
+  } linearizable_reads;
+  class {
+    friend class KeeperExtensions;
+    bool has_write_flags_ = false;  // it was told that Keeper's writes are available
+  } keeper;
+
+ private:
+  friend class ClientTable;
+
+  // Of `waiting_`.
+  struct Totals {
+    int64_t outstanding = 0;  // with a positive xid
+    int64_t syncs = 0;        // that the leader has not confirmed
+    int64_t long_reads = 0;
+    int64_t pings = 0;
+    int64_t bytes = 0;
+    size_t promised_bytes = 0;  // their `response_bytes`
+  };
+
+  Stage stage_ = Stage::fresh;
+  bool has_read_only_field_ = false;  // the connect request had it, so the response has it
+  bool is_due_ = false;
+  bool awaits_room_ = false;  // a piece of the stream was taken; `is_due_` stays set meanwhile
+  int32_t timeout_ms_ = 0;
+  SessionId session_;
+  Instant joined_at_;
+  Instant heard_at_;
+  Zxid last_zxid_seen_;
+  SharedIdentities identities_;
+  std::deque<WaitingRequest> waiting_;
+  Totals totals_;
+  std::string output_;
+  std::unique_ptr<ResponseStream> stream_;
+  size_t event_bytes_ = 0;       // of `output_`
+  size_t last_output_size_ = 0;  // the initial capacity of the next batch
+  size_t counted_output_ = 0;    // its share of ClientTable::held_bytes()
+  size_t counted_withheld_ = 0;  // its share of ClientTable::withheld_watches()
 };
-
-// A connection with this much output waits for the next batch. 64 KiB of pipelined reads can ask for
-// gigabytes.
-inline constexpr size_t kMaxBatchOutput = 1 << 20;
-
-// The next request must not be read yet.
-inline bool is_occupied(const ClientConnection& connection) {
-  if (connection.stream || connection.output_bytes() > kMaxBatchOutput) return true;
-  // A write after a sync could commit before the sync is confirmed. Its response would then have to wait, and
-  // would carry an outdated zxid.
-  if (connection.syncs > 0) return true;
-  // The queue is served without a break, so it may hold only one long read.
-  return connection.long_reads > 0;
-}
-
-inline bool has_asked_enough(const ClientConnection& connection, const ClientLimits& limits) {
-  return (limits.requests > 0 && static_cast<int64_t>(connection.waiting.size()) >= limits.requests) ||
-         (limits.request_bytes > 0 && connection.waiting_bytes >= limits.request_bytes);
-}
-
-// A learner forwards all identities with each write, and the leader drops a link that carries more than
-// `max_bytes` of them.
-inline bool identities_fit(const ClientConnection& connection, const znode::Identities& proved,
-                           size_t max_bytes) {
-  return replica::forwarded_bytes(*connection.identities) + replica::forwarded_bytes(proved) <= max_bytes;
-}
-
-// Waiting requests keep the old list.
-inline void add_identities(ClientConnection& connection, const znode::Identities& proved) {
-  znode::Identities all = *connection.identities;
-  all.insert(all.end(), proved.begin(), proved.end());
-  connection.identities = std::make_shared<const znode::Identities>(std::move(all));
-  connection.known_as.reset();
-}
 
 }  // namespace paddock::zookeeper

@@ -33,8 +33,8 @@ class ClientTable {
   // Null also if it is closing.
   ClientConnection* find_open(ConnectionId id) {
     ClientConnection* const connection = find(id);
-    return connection != nullptr && connection->stage != ClientConnection::Stage::closing ? connection
-                                                                                          : nullptr;
+    return connection != nullptr && connection->stage_ != ClientConnection::Stage::closing ? connection
+                                                                                           : nullptr;
   }
   void prefetch(ConnectionId id) const { prefetch_object(recent_by_id_.find(id)); }
   // Null if no connection that is not closing serves it.
@@ -63,8 +63,8 @@ class ClientTable {
   std::string& output(ClientConnection& connection);
   // Call it after the connection's output has grown or shrunk.
   void count_output(ClientConnection& connection) {
-    output_bytes_ += connection.output.size() - connection.counted_output;
-    connection.counted_output = connection.output.size();
+    output_bytes_ += connection.output_.size() - connection.counted_output_;
+    connection.counted_output_ = connection.output_.size();
   }
   // The memory of all output that has not been taken, and of the responses that queued reads will get.
   size_t held_bytes() const { return output_bytes_ + promised_bytes_; }
@@ -98,7 +98,7 @@ class ClientTable {
       ClientConnection* const connection = find(id);
       if (connection == nullptr) continue;
       const std::optional<int32_t> valid_ms = may_send(*connection);
-      if (valid_ms || connection->stage == ClientConnection::Stage::closing) {
+      if (valid_ms || connection->stage_ == ClientConnection::Stage::closing) {
         outputs.push_back(take_output(*connection, valid_ms));
       } else {
         due_[held_++] = id;

@@ -28,17 +28,17 @@ void Notifier::deliver(ConnectionId to, client::EventType event, std::string_vie
   ClientConnection* connection = clients_.find_open(to);
   if (connection == nullptr) return;
   if (state_.options().isolation &&
-      !znode::passes_gate(state_, path, znode::Access::read, *connection->identities))
+      !znode::passes_gate(state_, path, znode::Access::read, *connection->identities()))
     return;
   if (readable_by &&
-      !znode::allows(*readable_by, client::kPermRead, *connection->identities, state_.options())) {
+      !znode::allows(*readable_by, client::kPermRead, *connection->identities(), state_.options())) {
     return;
   }
   encode(event, path, zxid);
   if (zxid < 0) count_change(event);  // an event of setWatches belongs to no change
   if (const auto kind = static_cast<size_t>(event) - 1; kind < told_.size()) ++told_[kind].watchers;
   replies_.frame(*connection, frame_);
-  connection->event_bytes += frame_.size();
+  connection->count_event(frame_.size());
   observation_.event(*connection, path, frame_.size());
 }
 

@@ -54,12 +54,12 @@ std::string user_among(const znode::Identities& identities) {
 }
 
 const std::shared_ptr<const insight::Requester>& Observation::known(ClientConnection& connection) {
-  if (!connection.known_as) {
-    const znode::Identities& identities = *connection.identities;
-    connection.known_as = std::make_shared<const insight::Requester>(
+  if (!connection.observation.known_as_) {
+    const znode::Identities& identities = *connection.identities();
+    connection.observation.known_as_ = std::make_shared<const insight::Requester>(
         insight::Requester{identities.front().id, user_among(identities)});
   }
-  return connection.known_as;
+  return connection.observation.known_as_;
 }
 
 void Observation::note_read(ClientConnection& connection, const Asked& asked, std::string_view body,
@@ -139,7 +139,7 @@ void Observation::note_slow(ClientConnection& connection, const Asked& asked, st
   request.operation = client::name_of(asked.type);
   request.path = path.substr(0, insight::Load::kMostPathBytes);
   request.client = known(connection);
-  request.session = connection.session;
+  request.session = connection.session();
   request.bytes = asked.bytes;
   activity_.note_slow(std::move(request), activity_.ticked.monotonic);
 }

@@ -47,7 +47,7 @@ void Refusals::refuse(ExceededLimit exceeded, ClientConnection& connection, cons
   // An error in the header of a multi makes the C client abort.
   std::string results = asked.type == OpCode::multi && !is_keeper ? failed_multi_results(body, code) : "";
   if (!results.empty()) code = ErrorCode::ok;
-  if (kind != client::OpKind::write || connection.waiting.empty())
+  if (kind != client::OpKind::write || connection.waiting().empty())
     return replies_.header(connection, asked, now, code, results);
   clients_.push(connection, {WaitingRequest::Kind::refused, asked, std::move(results), {}, code});
 }

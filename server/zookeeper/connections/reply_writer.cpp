@@ -10,9 +10,9 @@ size_t ReplyWriter::begin(jute::Writer& writer, Xid xid, Zxid zxid) {
   return start;
 }
 
-void ReplyWriter::end(ClientConnection& to, size_t start, size_t shared_bytes) {
-  const size_t framed_bytes = to.output.size() - start + shared_bytes;
-  jute::store_int(to.output.data() + start, static_cast<int32_t>(framed_bytes - sizeof(int32_t)));
+void ReplyWriter::end(ClientConnection& to, std::string& output, size_t start, size_t shared_bytes) {
+  const size_t framed_bytes = output.size() - start + shared_bytes;
+  jute::store_int(output.data() + start, static_cast<int32_t>(framed_bytes - sizeof(int32_t)));
   clients_.count_output(to);
   ++to.counters.sent;
   ++counters_.packets_sent;
@@ -28,9 +28,9 @@ void ReplyWriter::header(ClientConnection& to, const Asked& asked, Instant now, 
 }
 
 void ReplyWriter::lengthen(ClientConnection& to, size_t start, size_t bytes) {
-  const size_t framed_bytes =
-      sizeof(int32_t) + static_cast<size_t>(jute::load_int(to.output.data() + start)) + bytes;
-  jute::store_int(to.output.data() + start, static_cast<int32_t>(framed_bytes - sizeof(int32_t)));
+  char* const length = clients_.output(to).data() + start;
+  const size_t framed_bytes = sizeof(int32_t) + static_cast<size_t>(jute::load_int(length)) + bytes;
+  jute::store_int(length, static_cast<int32_t>(framed_bytes - sizeof(int32_t)));
   counters_.response_size.add(static_cast<int64_t>(framed_bytes));
 }
 

@@ -42,7 +42,7 @@ class ReplyWriter {
     const ErrorCode err = fill(writer);
     const bool is_keeper_error = err != ErrorCode::ok && to.dialect == Dialect::keeper;
     set_err(writer, start, is_keeper_error ? client::keeper::known_error(err) : err);
-    end(to, start, to.shared.bytes - shared_before);
+    end(to, writer.out(), start, to.shared.bytes - shared_before);
   }
   void header_at_once(ClientConnection& to, Xid xid, ErrorCode err, Zxid zxid = {});
   // The same, and closes the connection.
@@ -62,7 +62,7 @@ class ReplyWriter {
     constexpr size_t kErrAt = 4 + 4 + 8;  // after length, xid and zxid
     jute::store_int(writer.out().data() + start + kErrAt, static_cast<int32_t>(err));
   }
-  void end(ClientConnection& to, size_t start, size_t shared_bytes);
+  void end(ClientConnection& to, std::string& output, size_t start, size_t shared_bytes);
 
   const znode::State& state_;
   ClientTable& clients_;

@@ -154,7 +154,7 @@ bool has_failed(const znode::OpResult& result) {
 
 void AuditTrail::asked(const ClientConnection& connection, const Asked& asked, std::string_view body) {
   if (asked.type == OpCode::close_session) return;
-  asked_[connection.session].push_back({asked.xid, asked.type, std::string(body), connection.identities});
+  asked_[connection.session()].push_back({asked.xid, asked.type, std::string(body), connection.identities()});
 }
 
 // A closeSession may carry the xid of an earlier request, but is submitted after it.

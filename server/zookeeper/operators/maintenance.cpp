@@ -29,7 +29,7 @@ constexpr size_t kMostTurnedAway = 100'000;
 bool is_client(const ClientConnection& connection) {
   using Stage = ClientConnection::Stage;
   return !connection.is_operator &&
-         (connection.stage == Stage::joining || connection.stage == Stage::established);
+         (connection.stage() == Stage::joining || connection.stage() == Stage::established);
 }
 
 }  // namespace
@@ -172,9 +172,9 @@ std::vector<Departure> Maintenance::departures(Instant now) {
   clients_.for_each([&](ClientConnection& connection) {
     if (!is_client(connection)) return;
     ++left;
-    if (connection.stage != ClientConnection::Stage::established) return;
-    const bool is_answered =
-        connection.waiting.empty() && connection.counted == 0 && connection.braked == 0 && !connection.due;
+    if (connection.stage() != ClientConnection::Stage::established) return;
+    const bool is_answered = connection.waiting().empty() && connection.outstanding() == 0 &&
+                             connection.braked() == 0 && !connection.is_due();
     const bool is_good = is_answered && lulls_[connection.id].is_good(connection.counters.last_response, now);
     if (leaving.size() >= most) return;
     if (is_good) {

@@ -17,7 +17,7 @@ Admission::Ticket Admission::ticket_for(ClientConnection& connection, const Requ
 bool Admission::admit(const ClientConnection& connection, const Ticket& ticket, Instant now) {
   if (lacks_room(connection, ticket)) {
     ++counters_.writes_delayed;
-  } else if (connection.braked == 0 &&
+  } else if (connection.braked() == 0 &&
              (ticket.limits.empty() || limits_.take(ticket.limits, ticket.bytes, now))) {
     return true;
   }
@@ -28,10 +28,10 @@ bool Admission::admit(const ClientConnection& connection, const Ticket& ticket, 
 bool Admission::admit_waiting(const ClientConnection& connection, const Ticket& ticket, Instant stalled_since,
                               Instant now) {
   // A later response would have to renew the session (response_gate.h), even if its client is dead.
-  const bool is_silent = now >= connection.heard_at.plus_ms(int64_t{connection.timeout_ms} * 3 / 10);
+  const bool is_silent = now >= connection.heard_at().plus_ms(int64_t{connection.timeout_ms()} * 3 / 10);
   if (is_silent && !are_limits_lifted_ && !limits_.empty()) return false;
   if (limits_.take(ticket.limits, ticket.bytes, now)) return true;
-  if (!are_limits_lifted_ && now < stalled_since.plus_ms(connection.timeout_ms / 4)) return false;
+  if (!are_limits_lifted_ && now < stalled_since.plus_ms(connection.timeout_ms() / 4)) return false;
   limits_.force(ticket.limits, ticket.bytes);
   return true;
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "protocol/base/check.h"
-#include "protocol/client/freshness.h"
 #include "server/zookeeper/connections/refusals.h"
 #include "server/zookeeper/sessions/session_claim.h"
 
@@ -42,8 +41,8 @@ void CommitPath::applied(const txn::TxnHeader& header, std::string_view bytes, z
   } else if (replica::is_timeout_change(type, Xid{header.cxid})) {
     // The session was resumed elsewhere. This client must not go on trusting a longer timeout.
     ClientConnection* const connection = parts_.clients.serving(session);
-    if (connection != nullptr && connection->stage == Stage::established &&
-        parts_.state.session_timeout_ms(session) < connection->timeout_ms)
+    if (connection != nullptr && connection->stage() == Stage::established &&
+        parts_.state.session_timeout_ms(session) < connection->timeout_ms())
       parts_.clients.close(*connection);
   }
   if (asker == ConnectionId{}) return note_origin(header, result, tag && is_claim_xid(header.cxid));
@@ -59,10 +58,10 @@ void CommitPath::note_origin(const txn::TxnHeader& header, const znode::ApplyRes
   ClientConnection* const connection = parts_.clients.serving(SessionId{header.session_id});
   if (connection == nullptr || type == OpCode::create_session) return;
   // The client saw this transaction before it came here.
-  if (Zxid{header.zxid} <= connection->last_zxid_seen) return;
+  if (Zxid{header.zxid} <= connection->last_zxid_seen()) return;
   const bool is_claim = type == OpCode::multi && is_claim_xid(header.cxid);
   const bool has_left = is_own_claim ? has_moved(result) : is_claim && !has_moved(result);
-  if (has_left && connection->stage == Stage::established) return parts_.clients.close(*connection);
+  if (has_left && connection->stage() == Stage::established) return parts_.clients.close(*connection);
   connection->may_have_moved = has_left || !is_own_claim;
 }
 
@@ -104,14 +103,9 @@ void CommitPath::answer(ClientConnection& connection, std::string_view bytes, zn
 void CommitPath::synced(ConnectionId id, Now now) {
   ClientConnection* const connection = parts_.clients.find_open(id);
   if (connection == nullptr) return;
-  if (connection->stage == Stage::joining) return parts_.handshake.synced(*connection, now);
-  const auto sync = std::ranges::find(connection->waiting, Kind::sync, &WaitingRequest::kind);
-  if (sync == connection->waiting.end()) return;
-  sync->kind = Kind::synced;
-  if (parts_.server.syncs_are_proof && sync->body == client::proof_question())
-    sync->body = client::proof_answer();
-  --connection->syncs;
-  parts_.reads.serve_waiting(*connection, now.monotonic);
+  if (connection->stage() == Stage::joining) return parts_.handshake.synced(*connection, now);
+  if (connection->confirm_sync(parts_.server.syncs_are_proof))
+    parts_.reads.serve_waiting(*connection, now.monotonic);
 }
 
 }  // namespace paddock::zookeeper

@@ -81,12 +81,7 @@ bool ConnectHandshake::connect(ClientConnection& connection, std::string_view fr
                            now.monotonic);
     return false;
   }
-  connection.stage = Stage::joining;
-  connection.last_zxid_seen = Zxid{request->last_zxid_seen};
-  connection.told_read_only = request->read_only.has_value();
-  connection.joined_at = connection.busy_since = connection.touched_at = connection.renewed_at =
-      now.monotonic;
-  connection.timeout_ms = negotiate_timeout_ms(request->timeout_ms);
+  connection.join(*request, negotiate_timeout_ms(request->timeout_ms), now.monotonic);
   if (request->session_id == 0) {
     begin_session(connection, now);
   } else {
@@ -106,8 +101,8 @@ bool ConnectHandshake::can_catch_up(const client::ConnectRequest& request) const
 // A connect response carries no zxid, so a client may also have seen the creation of its session.
 bool ConnectHandshake::is_behind(const ClientConnection& connection) const {
   const znode::State& state = parts_.host.state();
-  if (connection.last_zxid_seen > state.last_applied()) return true;
-  return !state.has_session(connection.session) && !parts_.sessions.is_local(connection.session);
+  if (connection.last_zxid_seen() > state.last_applied()) return true;
+  return !state.has_session(connection.session()) && !parts_.sessions.is_local(connection.session());
 }
 
 std::optional<ExceededLimit> ConnectHandshake::limit_on_new_session(const ClientConnection& connection) {
@@ -133,14 +128,14 @@ void ConnectHandshake::begin_session(ClientConnection& connection, Now now) {
   parts_.clients.bind(connection, session);
   const Asked asked{Xid{0}, OpCode::create_session, now.monotonic};
   if (LocalSessions* const local = parts_.sessions.local()) {
-    local->begin(session, connection.timeout_ms, now);
+    local->begin(session, connection.timeout_ms(), now);
   } else if (parts_.sessions.is_read_only()) {
     parts_.sessions.begin_reader(connection, now);
   } else {
     parts_.clients.push(connection, {WaitingRequest::Kind::write, asked, {}, {}});
-    const std::string body = jute::encoded(client::CreateSessionRequest{connection.timeout_ms});
+    const std::string body = jute::encoded(client::CreateSessionRequest{connection.timeout_ms()});
     return parts_.host.submit(connection.id.value,
-                              {session, asked.xid, asked.type, body, connection.identities}, now);
+                              {session, asked.xid, asked.type, body, connection.identities()}, now);
   }
   session_created(connection, asked, now.monotonic);
 }
@@ -161,7 +156,7 @@ void ConnectHandshake::resume_session(ClientConnection& connection, const client
   end_earlier(session);
   parts_.clients.bind(connection, session);
   if (parts_.sessions.is_local(session) &&
-      parts_.sessions.local()->touch(session, connection.timeout_ms, now)) {
+      parts_.sessions.local()->touch(session, connection.timeout_ms(), now)) {
     return session_resumed(connection, true, now);
   }
   ask_for_session(connection, now);
@@ -183,44 +178,45 @@ void ConnectHandshake::session_resumed(ClientConnection& connection, bool is_ali
     return finish_resume(connection);
   const std::string root = jute::encoded(client::PathRecord{"/"});
   parts_.host.submit(connection.id.value,
-                     {connection.session, Xid{}, OpCode::sync, root, connection.identities}, now);
+                     {connection.session(), Xid{}, OpCode::sync, root, connection.identities()}, now);
 }
 
 // A local session is not in the log. A learner hears from its leader only after pending changes are
 // committed.
 bool ConnectHandshake::is_timeout_logged(const ClientConnection& connection) const {
   const replica::SessionTracker* const timers = parts_.host.session_timers();
-  if (timers != nullptr && timers->is_timeout_changing(connection.session)) return false;
-  const std::optional<int32_t> logged_ms = parts_.host.state().session_timeout_ms(connection.session);
-  return !logged_ms || *logged_ms == connection.timeout_ms;
+  if (timers != nullptr && timers->is_timeout_changing(connection.session())) return false;
+  const std::optional<int32_t> logged_ms = parts_.host.state().session_timeout_ms(connection.session());
+  return !logged_ms || *logged_ms == connection.timeout_ms();
 }
 
 void ConnectHandshake::synced(ClientConnection& connection, Now now) {
-  if (connection.last_zxid_seen > parts_.host.state().last_applied()) return parts_.clients.close(connection);
+  if (connection.last_zxid_seen() > parts_.host.state().last_applied())
+    return parts_.clients.close(connection);
   // Apache ZooKeeper and Paddock 0.1 log no change, and their successors would not honor a longer timeout.
-  if (const auto logged_ms = parts_.host.state().session_timeout_ms(connection.session))
-    connection.timeout_ms = std::min(connection.timeout_ms, *logged_ms);
+  if (const auto logged_ms = parts_.host.state().session_timeout_ms(connection.session()))
+    connection.limit_timeout(*logged_ms);
   // The leader's timer may run with a longer timeout: the requested one, or that of an earlier touch.
-  parts_.host.touch_session(connection.session, connection.timeout_ms, now);
+  parts_.host.touch_session(connection.session(), connection.timeout_ms(), now);
   finish_resume(connection);
 }
 
 void ConnectHandshake::finish_resume(ClientConnection& connection) {
   // The writes of the session's earlier connection precede the requests of this one.
   const bool is_read_only = parts_.sessions.is_read_only();
-  const size_t under_way = is_read_only ? 0 : parts_.host.adopt(connection.session, connection.id.value);
+  const size_t under_way = is_read_only ? 0 : parts_.host.adopt(connection.session(), connection.id.value);
   for (size_t i = 0; i < under_way; ++i) {
     parts_.clients.push(connection, {WaitingRequest::Kind::unanswered, {}, {}, {}});
   }
   accept(connection);
   connection.may_need_claim = parts_.options.transparent_failover && !parts_.host.settings().standalone &&
-                              !is_read_only && !parts_.sessions.is_local(connection.session);
+                              !is_read_only && !parts_.sessions.is_local(connection.session());
 }
 
 void ConnectHandshake::accept(ClientConnection& connection) {
-  const client::SessionPassword password = parts_.options.passwords->make(connection.session);
-  respond(connection, connection.timeout_ms, connection.session, {password.data(), password.size()});
-  connection.stage = Stage::established;
+  const client::SessionPassword password = parts_.options.passwords->make(connection.session());
+  respond(connection, connection.timeout_ms(), connection.session(), {password.data(), password.size()});
+  connection.establish();
 }
 
 void ConnectHandshake::refuse(ClientConnection& connection) {
@@ -235,7 +231,7 @@ void ConnectHandshake::respond(ClientConnection& connection, int32_t timeout_ms,
   response.timeout_ms = timeout_ms;
   response.session_id = session.value;
   response.password = password;
-  if (connection.told_read_only) response.read_only = parts_.sessions.is_read_only();
+  if (connection.has_read_only_field()) response.read_only = parts_.sessions.is_read_only();
   std::string framed;
   jute::Writer writer(framed);
   const size_t start = writer.begin_frame();

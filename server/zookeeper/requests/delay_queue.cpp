@@ -30,7 +30,7 @@ void DelayQueue::disconnected(ClientConnection& connection, Now now) {
     const auto close = std::ranges::find_if(queue, [&](const Held& held) {
       return held.connection == connection.id && held.ticket.head.type == OpCode::close_session;
     });
-    if (close != queue.end() && connection.stage == Stage::established)
+    if (close != queue.end() && connection.stage() == Stage::established)
       parts_.requests.end_session(connection, close->ticket.head.xid, now);
   };
   if (const auto queue = braked_.find(connection.id); queue != braked_.end()) {
@@ -46,10 +46,10 @@ void DelayQueue::disconnected(ClientConnection& connection, Now now) {
 bool DelayQueue::pass_or_brake(ClientConnection& connection, std::string_view frame, Now now) {
   const auto head = RequestHead::of(frame);
   if (!head) return false;
-  const bool is_stale = connection.has_backlog;
+  const bool is_stale = connection.has_backlog();
   // A write that waits for the window must not gain the identities that are proved after it.
   const bool authenticates_at_once = client::kind_of(head->type) == client::OpKind::connection &&
-                                     (connection.braked == 0 || parts_.admission.has_rate_limits());
+                                     (connection.braked() == 0 || parts_.admission.has_rate_limits());
   if (authenticates_at_once || head->type == OpCode::ping)
     return pass_or_throttle(connection, frame, is_stale, now);
   Admission::Ticket ticket = parts_.admission.ticket_for(connection, *head, frame);
@@ -60,8 +60,8 @@ bool DelayQueue::pass_or_brake(ClientConnection& connection, std::string_view fr
     queue->second.stalled_since = now.monotonic;
     turns_.push_back(connection.id);
   }
-  ++connection.braked;
-  connection.braked_bytes += ticket.bytes;
+  ++connection.delays.braked_;
+  connection.delays.braked_bytes_ += ticket.bytes;
   queue->second.held.push_back(hold(connection, std::move(ticket), frame, is_stale, now));
   return true;
 }
@@ -85,7 +85,7 @@ void DelayQueue::release_braked(Now now) {
       const auto queue = braked_.find(id);
       if (queue == braked_.end()) continue;
       ClientConnection* const connection = parts_.clients.find(id);
-      const bool is_alive = connection != nullptr && connection->stage == Stage::established;
+      const bool is_alive = connection != nullptr && connection->stage() == Stage::established;
       if (!is_alive) forget(connection, queue->second, now.monotonic);
       const bool has_proceeded = is_alive && release_first(*connection, queue->second, now);
       any = any || has_proceeded;
@@ -102,8 +102,8 @@ void DelayQueue::release_braked(Now now) {
 // False: no request of the connection proceeds now.
 bool DelayQueue::release_first(ClientConnection& connection, Braked& queue, Now now) {
   // The client cannot be heard while the host neither reads it nor reports on it.
-  if (is_full(connection) && !connection.has_backlog) connection.heard_at = now.monotonic;
-  if (now.monotonic >= connection.heard_at.plus_ms(connection.timeout_ms)) {
+  if (is_full(connection) && !connection.has_backlog()) connection.hear(now.monotonic);
+  if (now.monotonic >= connection.heard_at().plus_ms(connection.timeout_ms())) {
     forget(&connection, queue, now.monotonic);
     parts_.clients.close(connection);
     return false;
@@ -112,7 +112,7 @@ bool DelayQueue::release_first(ClientConnection& connection, Braked& queue, Now 
   // This comes first, so that resume() learns of a full window in any case.
   if (parts_.admission.lacks_room(connection, first)) return false;
   if (!parts_.sessions.is_serving()) return false;  // the connection is about to be closed
-  if (is_occupied(connection) || has_asked_enough(connection, parts_.options.limits)) return false;
+  if (connection.is_occupied() || connection.has_asked_enough(parts_.options.limits)) return false;
   if (!parts_.admission.admit_waiting(connection, first, queue.stalled_since, now.monotonic)) return false;
   const Held held = take_first(&connection, queue, now.monotonic);
   queue.stalled_since = now.monotonic;
@@ -126,8 +126,8 @@ DelayQueue::Held DelayQueue::take_first(ClientConnection* connection, Braked& qu
   parts_.large_requests.end(held.ticket.bytes);
   parts_.admission.end_wait(held.ticket, now.ms() - held.arrived.ms());
   if (connection != nullptr) {
-    --connection->braked;
-    connection->braked_bytes -= held.ticket.bytes;
+    --connection->delays.braked_;
+    connection->delays.braked_bytes_ -= held.ticket.bytes;
   }
   return held;
 }
@@ -148,8 +148,8 @@ bool DelayQueue::pass_or_throttle(ClientConnection& connection, std::string_view
   const auto head = throttled_.empty() && has_room() ? std::nullopt : RequestHead::of(frame);
   if (!head || client::kind_of(head->type) == client::OpKind::connection)
     return parts_.requests.request(connection, frame, is_stale, now, now.monotonic);
-  if (head->xid.value > 0) ++connection.counted;
-  if (head->type == OpCode::ping) ++connection.throttled_pings;
+  if (head->xid.value > 0) ++connection.delays.counted_;
+  if (head->type == OpCode::ping) ++connection.delays.pings_;
   ++parts_.counters.throttle_waits;
   throttled_.push_back(hold(connection, {*head, std::ssize(frame), {}}, frame, is_stale, now));
   return true;
@@ -160,10 +160,10 @@ bool DelayQueue::release_throttled(Now now) {
   std::unordered_set<ConnectionId> blocked;  // by backpressure, which must not delay other clients' reads
   for (auto next = throttled_.begin(); next != throttled_.end() && has_room();) {
     ClientConnection* const connection = parts_.clients.find(next->connection);
-    const bool is_alive = connection != nullptr && connection->stage == Stage::established;
+    const bool is_alive = connection != nullptr && connection->stage() == Stage::established;
     if (is_alive && parts_.requests.must_wait(*connection, next->ticket.head.type, next->frame.size()))
       blocked.insert(next->connection);
-    if (is_alive && (is_occupied(*connection) || blocked.contains(next->connection))) {
+    if (is_alive && (connection->is_occupied() || blocked.contains(next->connection))) {
       ++next;
       continue;
     }
@@ -184,11 +184,11 @@ bool DelayQueue::release_throttled(Now now) {
 // unnoticed.
 void DelayQueue::begin(ClientConnection& connection, const Held& held, Now now) {
   const auto [xid, type] = held.ticket.head;
-  if (xid.value > 0) --connection.counted;
-  if (type == OpCode::ping) --connection.throttled_pings;
+  if (xid.value > 0) --connection.delays.counted_;
+  if (type == OpCode::ping) --connection.delays.pings_;
   const RequestThrottleOptions& options = parts_.options.request_throttle;
   const int64_t waited_ms = now.monotonic.ms() - held.arrived.ms();
-  if (options.drops_late && type != OpCode::close_session && waited_ms > connection.timeout_ms) {
+  if (options.drops_late && type != OpCode::close_session && waited_ms > connection.timeout_ms()) {
     ++parts_.counters.stale_dropped;
     return parts_.clients.close(connection);
   }
@@ -199,12 +199,12 @@ void DelayQueue::begin(ClientConnection& connection, const Held& held, Now now) 
     const Asked asked{xid, type, held.arrived, held.ticket.bytes};
     return parts_.requests.turn_away(connection, asked, ErrorCode::throttled_op, now);
   }
-  if (!parts_.requests.request(connection, held.frame, connection.has_backlog, now, held.arrived))
+  if (!parts_.requests.request(connection, held.frame, connection.has_backlog(), now, held.arrived))
     parts_.clients.close(connection);
 }
 
 int32_t DelayQueue::remove_pings(ClientConnection& connection) {
-  if (std::exchange(connection.throttled_pings, 0) == 0) return 0;
+  if (std::exchange(connection.delays.pings_, 0) == 0) return 0;
   return static_cast<int32_t>(std::erase_if(throttled_, [&](const Held& held) {
     if (held.connection != connection.id || held.ticket.head.type != OpCode::ping) return false;
     parts_.large_requests.end(held.ticket.bytes);

@@ -43,7 +43,7 @@ class DelayQueue {
   // As RequestPath::request(), now or later.
   bool request(ClientConnection& connection, std::string_view frame, Now now) {
     if (has_braked() || !parts_.admission.is_open()) return pass_or_brake(connection, frame, now);
-    return pass_or_throttle(connection, frame, connection.has_backlog, now);
+    return pass_or_throttle(connection, frame, connection.has_backlog(), now);
   }
   // Call it after each batch of commits. False: no request has proceeded.
   bool resume(Now now);
@@ -54,7 +54,7 @@ class DelayQueue {
 
   // The connection is not to be read.
   static bool is_full(const ClientConnection& connection) {
-    return connection.braked >= kMaxBrakedRequests || connection.braked_bytes >= kMaxBrakedBytes;
+    return connection.braked() >= kMaxBrakedRequests || connection.delays.braked_bytes_ >= kMaxBrakedBytes;
   }
   bool has_braked() const { return !braked_.empty(); }
   int64_t throttled() const { return std::ssize(throttled_); }

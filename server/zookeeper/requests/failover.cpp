@@ -21,8 +21,8 @@ constexpr const char* kNoSuccessor = "this server has found no leader within 5 s
 constexpr const char* kSessionMoved = "the session has ended or has moved to another server";
 
 bool is_held(const ClientConnection& connection) {
-  return connection.stage == ClientConnection::Stage::joining ||
-         connection.stage == ClientConnection::Stage::established;
+  return connection.stage() == ClientConnection::Stage::joining ||
+         connection.stage() == ClientConnection::Stage::established;
 }
 
 }  // namespace
@@ -78,7 +78,7 @@ void Failover::close_overdue(Instant at) {
 // The second limit applies to a server that was paused or cut off before its role ended. After a full timeout
 // without confirmation, another leader may have expired the session.
 Failover::Deadline Failover::deadline_of(const ClientConnection& connection) const {
-  const int64_t third_ms = connection.timeout_ms / 3;
+  const int64_t third_ms = connection.timeout_ms() / 3;
   const Instant end = std::min(limit_.at, began_->plus_ms(third_ms));
   if (backed_at_ && backed_at_->plus_ms(2 * third_ms) < end) {
     return {backed_at_->plus_ms(2 * third_ms),
@@ -138,7 +138,7 @@ void Failover::lost(uint64_t tag, const replica::Request& write) {
 void Failover::review(uint64_t tag, const replica::Request& write) {
   ClientConnection* const connection = connection_of(tag, write);
   if (connection == nullptr) return;
-  const auto& waiting = connection->waiting;
+  const auto& waiting = connection->waiting();
   if (write.session_check == ErrorCode::session_moved) {
     close(*connection, kSessionMoved);
   } else if (!waiting.empty() && waiting.front().kind == WaitingRequest::Kind::unanswered) {
@@ -154,7 +154,7 @@ bool Failover::resubmits(uint64_t tag, replica::Request& request, Now now) {
   ClientConnection* const connection = connection_of(tag, request);
   // finish() starts the handshake of a joining connection again.
   if (request.type == OpCode::sync)
-    return connection != nullptr && connection->stage == ClientConnection::Stage::established;
+    return connection != nullptr && connection->stage() == ClientConnection::Stage::established;
   const bool closes = request.type == OpCode::close_session;
   // Clients often disconnect right after they send closeSession. Their ephemeral nodes should not have to
   // wait for the session timeout.
@@ -166,7 +166,7 @@ bool Failover::resubmits(uint64_t tag, replica::Request& request, Now now) {
   }
   const bool is_local = request.session_check == ErrorCode::ephemeral_on_local_session;
   if (!closes && !is_local && request.type != OpCode::create_session)
-    request.session_check = parts_.sessions.check(*connection, connection->has_backlog, now);
+    request.session_check = parts_.sessions.check(*connection, connection->has_backlog(), now);
   ++parts_.stats.writes_resubmitted;
   return true;
 }
@@ -177,7 +177,7 @@ void Failover::finish(Now now) {
   moved_.clear();
   std::vector<ClientConnection*> joining;
   parts_.clients.for_each([&](ClientConnection& connection) {
-    if (connection.stage == ClientConnection::Stage::joining && connection.waiting.empty())
+    if (connection.stage() == ClientConnection::Stage::joining && connection.waiting().empty())
       joining.push_back(&connection);
   });
   for (ClientConnection* connection : joining) parts_.handshake.ask_for_session(*connection, now);

@@ -19,39 +19,40 @@ constexpr size_t kUploadBytes = 64 << 10;
 // A ping that was stuck after an upload arrives within this time. No library pings that soon after a request.
 constexpr int64_t kStuckPingMs = 100;
 
+}  // namespace
+
 // The client is heard, but the service has nothing to answer: a request is still arriving, or the host holds
 // it. The client's pings cannot pass that request.
-bool has_unread_request(const ClientConnection& connection, Instant now) {
-  const bool is_idle = connection.waiting.empty() && connection.braked == 0 && connection.output_bytes() == 0;
-  return is_idle && connection.has_unread_input && connection.stage == Stage::established &&
-         connection.heard_at > connection.sent_at &&
-         now < connection.heard_at.plus_ms(connection.timeout_ms / 2);
+bool KeepAlive::has_unread_request(const ClientConnection& connection, Instant now) {
+  const bool is_idle =
+      connection.waiting().empty() && connection.braked() == 0 && connection.output_bytes() == 0;
+  return is_idle && connection.keep_alive.has_unread_input_ && connection.stage() == Stage::established &&
+         connection.heard_at() > connection.sent_at() &&
+         now < connection.heard_at().plus_ms(connection.timeout_ms() / 2);
 }
 
 // Whether a ping that arrives now may have been sent during the last upload. The host may not read the
 // connection while that request waits.
-bool may_have_stuck_ping(const ClientConnection& connection, Instant now) {
-  if (connection.has_unread_input) return true;
-  if (!connection.waiting.empty() && now < connection.heard_at.plus_ms(connection.timeout_ms / 6))
+bool KeepAlive::may_have_stuck_ping(const ClientConnection& connection, Instant now) {
+  if (connection.keep_alive.has_unread_input_) return true;
+  if (!connection.waiting().empty() && now < connection.heard_at().plus_ms(connection.timeout_ms() / 6))
     return true;
-  return now < std::max(connection.heard_at, connection.counters.last_response).plus_ms(kStuckPingMs);
+  return now < std::max(connection.heard_at(), connection.counters.last_response).plus_ms(kStuckPingMs);
 }
-
-}  // namespace
 
 bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view frame, Now now) {
   const auto head = RequestHead::of(frame);
   if (!head || head->type != OpCode::ping) return false;
-  if (connection.pings_read_ahead > 0) {
-    const bool is_answered = connection.pings_read_ahead > connection.pings_owed;
-    --connection.pings_read_ahead;
+  if (connection.keep_alive.pings_read_ahead_ > 0) {
+    const bool is_answered = connection.keep_alive.pings_read_ahead_ > connection.keep_alive.pings_owed_;
+    --connection.keep_alive.pings_read_ahead_;
     if (is_answered) {
-      parts_.requests.heard(connection, connection.has_backlog, now);
+      parts_.requests.heard(connection, connection.has_backlog(), now);
       return true;
     }
-    --connection.pings_owed;  // it takes its place like any other ping
+    --connection.keep_alive.pings_owed_;  // it takes its place like any other ping
   } else if (match_early_responses(connection, 1) > 0) {
-    parts_.requests.heard(connection, connection.has_backlog, now);
+    parts_.requests.heard(connection, connection.has_backlog(), now);
     return true;
   }
   if (!is_busy(connection)) return false;
@@ -59,8 +60,8 @@ bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view fr
     watch(connection);
     return false;
   }
-  ++connection.pings_owed;
-  parts_.requests.heard(connection, connection.has_backlog, now);
+  ++connection.keep_alive.pings_owed_;
+  parts_.requests.heard(connection, connection.has_backlog(), now);
   answer_pings(connection, now.monotonic);
   return true;
 }
@@ -73,7 +74,7 @@ void KeepAlive::note_request(const ClientConnection& connection, size_t bytes, I
     early->second.has_upload_arrived = true;
     // A third of the timeout, and a margin for the network.
     early->second.expects_further_ping =
-        now > connection.sent_at.plus_ms(int64_t{connection.timeout_ms} * 5 / 12);
+        now > connection.sent_at().plus_ms(int64_t{connection.timeout_ms()} * 5 / 12);
   }
   if (!early->second.has_upload_arrived) early_responses_.erase(early);
 }
@@ -106,25 +107,25 @@ void KeepAlive::expire_early_responses(Instant now) {
 }
 
 void KeepAlive::backlog(ClientConnection& connection, bool heard, bool remains, Now now) {
-  if (heard && connection.stage == Stage::established) {
-    connection.heard_at = now.monotonic;
-    connection.has_unread_input = true;
+  if (heard && connection.stage() == Stage::established) {
+    connection.hear(now.monotonic);
+    connection.keep_alive.has_unread_input_ = true;
     if (parts_.sessions.is_serving()) parts_.requests.heard(connection, /*is_stale=*/false, now);
     watch(connection);
   }
-  connection.has_backlog = remains;
+  connection.keep_alive.has_backlog_ = remains;
 }
 
 void KeepAlive::backlog_pings(ClientConnection& connection, int32_t count, Now now) {
-  if (connection.stage != Stage::established) return;
-  connection.pings_read_ahead += count;
-  connection.pings_owed += count - match_early_responses(connection, count);
+  if (connection.stage() != Stage::established) return;
+  connection.keep_alive.pings_read_ahead_ += count;
+  connection.keep_alive.pings_owed_ += count - match_early_responses(connection, count);
   answer_pings(connection, now.monotonic);
   watch(connection);
 }
 
 void KeepAlive::watch(ClientConnection& connection) {
-  if (!std::exchange(connection.is_watched, true)) watched_.push_back(connection.id);
+  if (!std::exchange(connection.keep_alive.is_watched_, true)) watched_.push_back(connection.id);
 }
 
 void KeepAlive::tick(Now now) {
@@ -140,63 +141,65 @@ void KeepAlive::tick(Now now) {
         is_unread ? parts_.sessions.is_serving() : is_kept_waiting(*connection, now.monotonic);
     // kazoo gives up as much as 0.8 s early if it has sent a ping, which may be in input that cannot be read.
     // Such a client is heard all the time, unlike one whose whole input has been read ahead.
-    const Instant early = connection->sent_at.plus_ms(int64_t{connection->timeout_ms} * 2 / 5);
-    const bool may_have_pinged = is_unread && connection->has_backlog && now.monotonic >= early &&
-                                 connection->heard_at.plus_ms(kBacklogReportGapMs) >= early;
+    const Instant early = connection->sent_at().plus_ms(int64_t{connection->timeout_ms()} * 2 / 5);
+    const bool may_have_pinged = is_unread && connection->has_backlog() && now.monotonic >= early &&
+                                 connection->heard_at().plus_ms(kBacklogReportGapMs) >= early;
     if (is_kept && (may_have_pinged || is_about_to_disconnect(*connection, now.monotonic))) {
       respond(*connection, now.monotonic);
       if (is_unread) ++early_responses_[id].unmatched;
     }
-    connection->is_watched = false;
-    if (is_busy(*connection) || is_unread || connection->pings_owed > 0) watch(*connection);
+    connection->keep_alive.is_watched_ = false;
+    if (is_busy(*connection) || is_unread || connection->keep_alive.pings_owed_ > 0) watch(*connection);
   }
 }
 
 // Withheld output also stops the host from reading. A stream does not count, because it waits for the client.
 bool KeepAlive::needs_read_ahead(const ClientConnection& connection, Instant now) const {
-  if (connection.braked > 0) return true;
-  const bool is_withheld = connection.output_bytes() > kMaxBatchOutput && !connection.stream;
+  if (connection.braked() > 0) return true;
+  const bool is_withheld = connection.output_bytes() > kMaxBatchOutput && !connection.stream();
   return (is_busy(connection) || is_withheld) && has_waited(connection, now);
 }
 
 // The wait for a failover does not count, because it is short.
 bool KeepAlive::has_waited(const ClientConnection& connection, Instant now) const {
   if (parts_.host.settings().standalone || !parts_.sessions.is_serving()) return false;
-  const Instant since = std::max({connection.busy_since, connection.counters.last_response, served_since_});
-  return connection.stage == Stage::established && is_overdue(connection, since, now);
+  const Instant since =
+      std::max({connection.keep_alive.busy_since_, connection.counters.last_response, served_since_});
+  return connection.stage() == Stage::established && is_overdue(connection, since, now);
 }
 
 // If the ensemble commits nothing, the client must time out and try another server. Without the leader's
 // confirmations, only a recent commit shows that this server is not cut off.
 bool KeepAlive::is_kept_waiting(const ClientConnection& connection, Instant now) const {
   if (!is_busy(connection) || !has_waited(connection, now)) return false;
-  if (!parts_.host.backed_at()) return now < applied_at_.plus_ms(int64_t{connection.timeout_ms} * 3 / 10);
-  return now < std::max(connection.busy_since, applied_at_).plus_ms(parts_.host.settings().sync_limit_ms);
+  if (!parts_.host.backed_at()) return now < applied_at_.plus_ms(int64_t{connection.timeout_ms()} * 3 / 10);
+  return now < std::max(connection.keep_alive.busy_since_, applied_at_)
+                   .plus_ms(parts_.host.settings().sync_limit_ms);
 }
 
 bool KeepAlive::may_answer(const ClientConnection& connection, Instant now) const {
   if (!parts_.sessions.is_serving()) return false;
-  if (connection.braked > 0) return true;
+  if (connection.braked() > 0) return true;
   // No library gives up this early, so a failover leaves the responses in order.
-  if (now < connection.sent_at.plus_ms(connection.timeout_ms / 3)) return false;
-  return connection.waiting.empty() || is_kept_waiting(connection, now);
+  if (now < connection.sent_at().plus_ms(connection.timeout_ms() / 3)) return false;
+  return connection.waiting().empty() || is_kept_waiting(connection, now);
 }
 
 // A client that is still connected after the deadline has no read timeout. One that has been silent for half
 // of the timeout is probably dead, and a response would renew its session (response_gate.h).
 bool KeepAlive::is_about_to_disconnect(const ClientConnection& connection, Instant now) const {
-  const int64_t timeout_ms = connection.timeout_ms;
-  if (connection.due || now >= connection.heard_at.plus_ms(timeout_ms / 2)) return false;
-  const Instant deadline = connection.sent_at.plus_ms(timeout_ms * 2 / 3);
+  const int64_t timeout_ms = connection.timeout_ms();
+  if (connection.is_due() || now >= connection.heard_at().plus_ms(timeout_ms / 2)) return false;
+  const Instant deadline = connection.sent_at().plus_ms(timeout_ms * 2 / 3);
   const int64_t margin_ms = parts_.host.settings().tick_pace_ms + timeout_ms / 60;
   return now >= deadline.plus_ms(-margin_ms) && now < deadline;
 }
 
 void KeepAlive::answer_pings(ClientConnection& connection, Instant now) {
   if (!may_answer(connection, now)) return;
-  connection.pings_owed += parts_.clients.remove_pings(connection);
-  if (is_busy(connection)) connection.pings_owed += parts_.delays.remove_pings(connection);
-  for (; connection.pings_owed > 0; --connection.pings_owed) respond(connection, now);
+  connection.keep_alive.pings_owed_ += parts_.clients.remove_pings(connection);
+  if (is_busy(connection)) connection.keep_alive.pings_owed_ += parts_.delays.remove_pings(connection);
+  for (; connection.keep_alive.pings_owed_ > 0; --connection.keep_alive.pings_owed_) respond(connection, now);
 }
 
 void KeepAlive::respond(ClientConnection& connection, Instant now) {

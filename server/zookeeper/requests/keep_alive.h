@@ -40,9 +40,9 @@ class KeepAlive {
 
   // Call it for each frame of an established connection. True: it is a ping that must not be passed on.
   bool intercept(ClientConnection& connection, std::string_view frame, Now now) {
-    connection.has_unread_input = false;
-    if (!connection.has_backlog) connection.heard_at = now.monotonic;
-    if (!is_busy(connection)) connection.busy_since = now.monotonic;
+    connection.keep_alive.has_unread_input_ = false;
+    if (!connection.has_backlog()) connection.hear(now.monotonic);
+    if (!is_busy(connection)) connection.keep_alive.busy_since_ = now.monotonic;
     if (!early_responses_.empty() && frame.size() > RequestHead::kBytes)
       note_request(connection, frame.size(), now.monotonic);
     return frame.size() == RequestHead::kBytes && intercept_ping(connection, frame, now);
@@ -72,11 +72,13 @@ class KeepAlive {
   };
 
   static bool is_busy(const ClientConnection& connection) {
-    return !connection.waiting.empty() || connection.braked > 0;
+    return !connection.waiting().empty() || connection.braked() > 0;
   }
   static bool is_overdue(const ClientConnection& connection, Instant since, Instant now) {
-    return now >= since.plus_ms(connection.timeout_ms / 12);
+    return now >= since.plus_ms(connection.timeout_ms() / 12);
   }
+  static bool has_unread_request(const ClientConnection& connection, Instant now);
+  static bool may_have_stuck_ping(const ClientConnection& connection, Instant now);
   bool intercept_ping(ClientConnection& connection, std::string_view frame, Now now);
   void note_request(const ClientConnection& connection, size_t bytes, Instant now);
   int32_t match_early_responses(const ClientConnection& connection, int32_t pings);

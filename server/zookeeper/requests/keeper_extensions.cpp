@@ -1,7 +1,6 @@
 #include "server/zookeeper/requests/keeper_extensions.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "protocol/jute/codec.h"
@@ -64,7 +63,7 @@ void KeeperExtensions::announce(ClientConnection& connection, const Asked& asked
   std::string data(keeper::kApiVersion);
   if (path == keeper::kFlagsPath) {
     data = {static_cast<char>(flags() >> 8), static_cast<char>(flags() & 0xff)};
-    connection.has_write_flags = flags() == keeper::kAllFlags;
+    connection.keeper.has_write_flags_ = flags() == keeper::kAllFlags;
   }
   client::GetDataResponse response{data, {}};
   response.stat.data_length = static_cast<int32_t>(data.size());
@@ -79,7 +78,7 @@ void KeeperExtensions::read(ClientConnection& connection, const Asked& asked,
   limited.max_bytes = limits.max_bytes;
   znode::Omissions omissions{limits.piece_bytes};
   ErrorCode err = ErrorCode::ok;
-  const size_t start = connection.output.size();
+  const size_t start = connection.output().size();
   parts_.replies.reply(connection, asked, now, [&](jute::Writer& body) {
     err = znode::read_for_keeper(parts_.state, parts_.watches, limited, body, parts_.notifier, omissions);
     return err;
@@ -92,9 +91,7 @@ void KeeperExtensions::read(ClientConnection& connection, const Asked& asked,
                            connection.address());
   if (omissions.values.empty()) return;
   parts_.replies.lengthen(connection, start, omissions.bytes);
-  if (!connection.stream)
-    connection.stream = std::make_unique<ResponseStream>(parts_.pinned_values, parts_.state.last_applied());
-  connection.stream->add(omissions);
+  connection.add_omissions(omissions, parts_.pinned_values, parts_.state.last_applied());
 }
 
 // The oldest stream belongs to the slowest reader, and is likely to hold the most copies.
@@ -106,8 +103,8 @@ void KeeperExtensions::preserve_streams(const txn::Txn& txn) {
   while (parts_.pinned_values.copied_bytes() > max_copied_bytes) {
     ClientConnection* oldest = nullptr;
     parts_.clients.for_each([&](ClientConnection& connection) {
-      if (connection.stream &&
-          (oldest == nullptr || connection.stream->began_at() < oldest->stream->began_at()))
+      if (connection.stream() &&
+          (oldest == nullptr || connection.stream()->began_at() < oldest->stream()->began_at()))
         oldest = &connection;
     });
     if (oldest == nullptr) return;
@@ -123,7 +120,7 @@ void KeeperExtensions::role_began() {
   if (flags() != keeper::kReadFlags) return;
   KeeperWritesUnavailable unavailable{parts_.server.leader};
   parts_.clients.for_each([&](ClientConnection& connection) {
-    if (!connection.has_write_flags || connection.stage == ClientConnection::Stage::closing) return;
+    if (!connection.keeper.has_write_flags_ || connection.stage() == ClientConnection::Stage::closing) return;
     parts_.clients.close(connection);
     ++unavailable.closed_connections;
   });

@@ -21,7 +21,8 @@ bool is_of(const WaitingRequest& request, const txn::TxnHeader& header) {
 
 void LinearizableReads::hold(ClientConnection& connection, const Asked& asked, std::string_view body) {
   const uint64_t round = host_.start_read_round();
-  if (std::exchange(connection.read_round, round) != round) waiting_.push_back({round, connection.id});
+  if (std::exchange(connection.linearizable_reads.round_, round) != round)
+    waiting_.push_back({round, connection.id});
   reads_.enqueue(connection, asked, body, round);
 }
 
@@ -30,26 +31,21 @@ void LinearizableReads::round_done(uint64_t round, Instant now) {
     ClientConnection* const connection = clients_.find(waiting_.front().connection);
     waiting_.pop_front();
     if (connection == nullptr) continue;
-    for (WaitingRequest& request : connection->waiting) {
-      if (request.round > round) break;
-      if (request.kind == Kind::unproven) request.kind = Kind::read;
-    }
+    connection->prove_reads_before([round](const WaitingRequest& request) { return request.round > round; });
     reads_.serve_waiting(*connection, now);
   }
 }
 
 void LinearizableReads::before(const txn::TxnHeader& header, Instant now) {
   ClientConnection* const connection = clients_.serving(SessionId{header.session_id});
-  if (connection == nullptr || connection->waiting.empty()) return;
-  auto& waiting = connection->waiting;
+  if (connection == nullptr || connection->waiting().empty()) return;
+  const auto& waiting = connection->waiting();
   if (waiting.front().kind != Kind::unproven) return;
   const auto write = std::ranges::find_if(waiting, [](const WaitingRequest& request) {
     return request.kind == Kind::write || request.kind == Kind::unanswered;
   });
   if (write == waiting.end() || !is_of(*write, header)) return;
-  for (auto request = waiting.begin(); request != write; ++request) {
-    if (request->kind == Kind::unproven) request->kind = Kind::read;
-  }
+  connection->prove_reads_before([&](const WaitingRequest& request) { return &request == &*write; });
   reads_.serve_waiting(*connection, now);
 }
 

@@ -54,10 +54,10 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   if (asked.type == client::kAskServer)
     return parts_.operator_questions.ask(connection, asked, body, identities, now);
   parts_.clients.catch_up(connection);
-  znode::ReadRequest request{connection.id, connection.session, asked.type, body, &identities};
+  znode::ReadRequest request{connection.id, connection.session(), asked.type, body, &identities};
   request.lists = &child_lists_;
   if (restores_watches(asked.type)) {
-    request.identities = connection.identities.get();  // an event follows the latest, even after a wait
+    request.identities = connection.identities().get();  // an event follows the latest, even after a wait
     request.withheld = &connection.withheld;
   }
   request.shared = &connection.shared;
@@ -85,7 +85,7 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
     return znode::rule_of(OwnLimit::response_bytes).code;
   };
   if (!restores_watches(asked.type)) {
-    const size_t start = connection.output.size();
+    const size_t start = connection.output().size();
     parts_.replies.reply(connection, asked, now, read_into);
     note_answer(connection, asked, body, now);
     if (outcome != LargeAnswer::Outcome::closed) return;
@@ -101,7 +101,7 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   // A client may need several such requests, and a limit may close the connection at a later one. A newer
   // zxid would then hide the changes that the remaining watches have missed from the next server.
   const bool may_be_closed = parts_.options.limits.watches > 0 || parts_.options.limits.all_watches > 0;
-  const Zxid zxid = may_be_closed ? connection.last_zxid_seen : parts_.state.last_applied();
+  const Zxid zxid = may_be_closed ? connection.last_zxid_seen() : parts_.state.last_applied();
   parts_.replies.reply_at_once(connection, asked.xid, zxid, [&](jute::Writer& writer) {
     writer.write_raw(late_body_);
     return err;
@@ -115,11 +115,11 @@ void ReadPath::release_withheld(ClientConnection& connection, std::string_view p
   constexpr size_t kMaxIdentities = 32;
   if (connection.withheld.empty()) return;
   parts_.clients.catch_up(connection);
-  znode::ReadRequest request{connection.id, connection.session, OpCode::set_watches, {}};
-  request.identities = connection.identities.get();
+  znode::ReadRequest request{connection.id, connection.session(), OpCode::set_watches, {}};
+  request.identities = connection.identities().get();
   request.withheld = &connection.withheld;
   znode::release_withheld(parts_.state, parts_.watches, request, prefix, parts_.notifier);
-  if (connection.identities->size() >= kMaxIdentities) connection.withheld.clear();
+  if (connection.identities()->size() >= kMaxIdentities) connection.withheld.clear();
   parts_.clients.count_withheld(connection);
 }
 
@@ -138,7 +138,7 @@ void ReadPath::release_behind_gate(std::string_view gate) {
   if (parts_.clients.withheld_watches() == 0) return;
   const std::string prefix = gate == "/" ? "/zookeeper" : std::string(gate) + "/";
   parts_.clients.for_each([&](ClientConnection& connection) {
-    if (connection.stage == ClientConnection::Stage::established) release_withheld(connection, prefix);
+    if (connection.stage() == ClientConnection::Stage::established) release_withheld(connection, prefix);
   });
 }
 
@@ -208,7 +208,7 @@ LargeAnswer::Outcome ReadPath::decide_large(const ClientConnection& connection,
   const Outcome outcome = above ? refusal : Outcome::sent;
   parts_.remarks.add(LargeAnswer{request.type, path_of(request), bytes,
                                  above ? request.max_bytes : parts_.options.answers.usual_bytes, outcome,
-                                 connection.session, connection.address()});
+                                 connection.session(), connection.address()});
   if (above) {
     const bool is_maximum = request.max_bytes >= parts_.options.answers.max_bytes;
     parts_.refusals.report({is_maximum ? OwnLimit::response_bytes : OwnLimit::multi_read_bytes,
@@ -221,7 +221,7 @@ LargeAnswer::Outcome ReadPath::decide_large(const ClientConnection& connection,
 void ReadPath::enqueue(ClientConnection& connection, const Asked& asked, std::string_view body,
                        uint64_t round) {
   WaitingRequest read{round == 0 ? Kind::read : Kind::unproven, asked, std::string(body),
-                      connection.identities};
+                      connection.identities()};
   read.takes_long = takes_long(parts_.state, asked.type, body);
   read.round = round;
   // While there is plenty of room, a guess saves the lookup of each value.
@@ -233,7 +233,7 @@ void ReadPath::enqueue(ClientConnection& connection, const Asked& asked, std::st
 
 size_t ReadPath::response_bytes(const ClientConnection& connection, OpCode type, std::string_view body,
                                 size_t guess_bytes) const {
-  ResponseEstimate estimate{parts_.state.tree(), child_lists_, connection.session};
+  ResponseEstimate estimate{parts_.state.tree(), child_lists_, connection.session()};
   estimate.guess_bytes = guess_bytes;
   estimate.counts_shared =
       parts_.outdated->load(std::memory_order_relaxed) > parts_.clients.max_changed_bytes() / 4;
@@ -241,11 +241,11 @@ size_t ReadPath::response_bytes(const ClientConnection& connection, OpCode type,
 }
 
 void ReadPath::serve_waiting(ClientConnection& connection, Instant now) {
-  while (!connection.waiting.empty() && serve_head(connection, now)) continue;
+  while (!connection.waiting().empty() && serve_head(connection, now)) continue;
 }
 
 bool ReadPath::serve_head(ClientConnection& connection, Instant now) {
-  switch (connection.waiting.front().kind) {
+  switch (connection.waiting().front().kind) {
     case Kind::read: {
       const WaitingRequest read = parts_.clients.pop(connection);
       serve(connection, read.asked, read.body, *read.identities, now);
@@ -263,7 +263,7 @@ bool ReadPath::serve_head(ClientConnection& connection, Instant now) {
     }
     case Kind::local_end: {
       const WaitingRequest end = parts_.clients.pop(connection);
-      parts_.sessions.local()->end(connection.session);
+      parts_.sessions.local()->end(connection.session());
       parts_.replies.header(connection, end.asked, now, ErrorCode::ok);
       parts_.clients.close(connection);
       return false;

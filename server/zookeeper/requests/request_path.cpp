@@ -42,9 +42,9 @@ bool RequestPath::request(ClientConnection& connection, std::string_view frame, 
   switch (kind) {
     case OpKind::connection: {
       parts_.clients.catch_up(connection);  // a new identity must not reveal earlier changes
-      const size_t identities = connection.identities->size();
+      const size_t identities = connection.identities()->size();
       if (!parts_.authentication.request(connection, xid, type, body, now.monotonic)) return false;
-      if (connection.identities->size() > identities) parts_.reads.release_withheld(connection);
+      if (connection.identities()->size() > identities) parts_.reads.release_withheld(connection);
       return true;
     }
     case OpKind::refused:
@@ -86,8 +86,8 @@ void RequestPath::drop_request(ClientConnection& connection) {
 ErrorCode RequestPath::check_session(ClientConnection& connection, bool is_stale, Now now) {
   LocalSessions* const local = parts_.sessions.local();
   const bool is_local =
-      local != nullptr && (is_stale ? local->has(connection.session)
-                                    : local->touch(connection.session, connection.timeout_ms, now));
+      local != nullptr && (is_stale ? local->has(connection.session())
+                                    : local->touch(connection.session(), connection.timeout_ms(), now));
   const ErrorCode session =
       is_local ? ErrorCode::ephemeral_on_local_session : parts_.sessions.check(connection, is_stale, now);
   if (session != ErrorCode::session_expired && !is_stale) parts_.gate.note_touch(connection, now);
@@ -99,16 +99,16 @@ bool RequestPath::must_wait(const ClientConnection& connection, OpCode type, siz
   if (client::kind_of(type) != OpKind::write || type == OpCode::close_session) return false;
   // Usually there is room for any write, which saves the cache misses of reading the identities.
   if (parts_.host.has_room(SIZE_MAX)) return false;
-  const size_t identity_bytes = replica::forwarded_bytes(*connection.identities);
-  return !parts_.host.has_room(static_cast<size_t>(connection.waiting_bytes) + frame_bytes +
-                               identity_bytes * (connection.waiting.size() + 1));
+  const size_t identity_bytes = replica::forwarded_bytes(*connection.identities());
+  return !parts_.host.has_room(static_cast<size_t>(connection.waiting_bytes()) + frame_bytes +
+                               identity_bytes * (connection.waiting().size() + 1));
 }
 
 void RequestPath::read(ClientConnection& connection, const Asked& asked, std::string_view body, Now now) {
   if (parts_.options.linearizable_reads && operation_of(asked.type).reads_tree)
     return parts_.linearizable_reads.hold(connection, asked, body);
-  if (!connection.waiting.empty()) return parts_.reads.enqueue(connection, asked, body);
-  parts_.reads.serve(connection, asked, body, *connection.identities, now.monotonic);
+  if (!connection.waiting().empty()) return parts_.reads.enqueue(connection, asked, body);
+  parts_.reads.serve(connection, asked, body, *connection.identities(), now.monotonic);
 }
 
 void RequestPath::sync(ClientConnection& connection, const Asked& asked, std::string_view body, Now now) {
@@ -119,7 +119,7 @@ void RequestPath::sync(ClientConnection& connection, const Asked& asked, std::st
   if (body == client::proof_question()) connection.asks_for_proofs = true;
   parts_.clients.push(connection, {Kind::sync, asked, std::string(body), {}});
   parts_.host.submit(connection.id.value,
-                     {connection.session, asked.xid, asked.type, body, connection.identities}, now);
+                     {connection.session(), asked.xid, asked.type, body, connection.identities()}, now);
 }
 
 void RequestPath::write(ClientConnection& connection, const Asked& given, std::string_view body,
@@ -143,7 +143,7 @@ void RequestPath::submit(ClientConnection& connection, const Asked& asked, OpCod
     return refuse(connection, asked, refusal, now);
   }
   if (parts_.options.access.eager_acl_check) {
-    const ErrorCode refusal = znode::eager_acl_error(parts_.state, type, body, *connection.identities);
+    const ErrorCode refusal = znode::eager_acl_error(parts_.state, type, body, *connection.identities());
     if (refusal != ErrorCode::ok) return refuse(connection, asked, refusal, now);
   }
   const bool needs_global_session =
@@ -154,7 +154,7 @@ void RequestPath::submit(ClientConnection& connection, const Asked& asked, OpCod
     return refuse(connection, asked, session_check, now);
   // The last check, because it reserves space for the write.
   if (const auto exceeded =
-          parts_.growth.admit({connection.session, asked.xid, type, body, *connection.identities}))
+          parts_.growth.admit({connection.session(), asked.xid, type, body, *connection.identities()}))
     return parts_.refusals.refuse(*exceeded, connection, asked, body, now.monotonic);
   if (needs_global_session && parts_.options.upgrade_local_sessions) {
     upgrade(connection, now);
@@ -165,11 +165,12 @@ void RequestPath::submit(ClientConnection& connection, const Asked& asked, OpCod
   parts_.clients.push(connection, {Kind::write, asked, std::move(marks), {}});
   if (parts_.audit) parts_.audit->asked(connection, asked, body);
   parts_.host.submit(connection.id.value,
-                     {connection.session, asked.xid, type, body, connection.identities, session_check}, now);
+                     {connection.session(), asked.xid, type, body, connection.identities(), session_check},
+                     now);
 }
 
 void RequestPath::turn_away(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now) {
-  if (check_session(connection, connection.has_backlog, now) == ErrorCode::session_expired)
+  if (check_session(connection, connection.has_backlog(), now) == ErrorCode::session_expired)
     return drop_request(connection);
   refuse(connection, asked, refusal, now);
 }
@@ -186,7 +187,7 @@ void RequestPath::end_local(ClientConnection& connection, const Asked& asked, No
 
 // Nothing waits in read-only mode, so the response keeps its order.
 void RequestPath::end_reader(ClientConnection& connection, const Asked& asked, Now now) {
-  const bool has_ended = parts_.sessions.end_reader(connection.session);
+  const bool has_ended = parts_.sessions.end_reader(connection.session());
   parts_.replies.header(connection, asked, now.monotonic,
                         has_ended ? ErrorCode::ok : ErrorCode::not_read_only);
   if (has_ended) parts_.clients.close(connection);
@@ -195,17 +196,18 @@ void RequestPath::end_reader(ClientConnection& connection, const Asked& asked, N
 // Without a leader, the session ends by its timeout or with read-only mode.
 void RequestPath::end_session(ClientConnection& connection, Xid xid, Now now) {
   if (!parts_.sessions.is_serving()) return;
-  if (parts_.sessions.is_local(connection.session)) return parts_.sessions.local()->end(connection.session);
+  if (parts_.sessions.is_local(connection.session()))
+    return parts_.sessions.local()->end(connection.session());
   if (parts_.sessions.is_read_only() ||
-      check_session(connection, connection.has_backlog, now) == ErrorCode::session_expired)
+      check_session(connection, connection.has_backlog(), now) == ErrorCode::session_expired)
     return;
-  parts_.host.submit(0, {connection.session, xid, OpCode::close_session, {}, connection.identities}, now);
+  parts_.host.submit(0, {connection.session(), xid, OpCode::close_session, {}, connection.identities()}, now);
 }
 
 void RequestPath::upgrade(const ClientConnection& connection, Now now) {
-  parts_.sessions.local()->end(connection.session);
-  const std::string body = jute::encoded(client::CreateSessionRequest{connection.timeout_ms});
-  parts_.host.submit(0, {connection.session, Xid{}, OpCode::create_session, body}, now);
+  parts_.sessions.local()->end(connection.session());
+  const std::string body = jute::encoded(client::CreateSessionRequest{connection.timeout_ms()});
+  parts_.host.submit(0, {connection.session(), Xid{}, OpCode::create_session, body}, now);
 }
 
 }  // namespace paddock::zookeeper

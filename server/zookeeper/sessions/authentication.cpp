@@ -13,7 +13,7 @@ bool has_first_super_certificate(const ClientConnection& connection, const znode
   const auto is_that_subject = [&options](const znode::Identity& identity) {
     return identity.scheme == "x509" && identity.id == options.x509_super_user;
   };
-  return !options.x509_super_user.empty() && std::ranges::any_of(*connection.identities, is_that_subject);
+  return !options.x509_super_user.empty() && std::ranges::any_of(*connection.identities(), is_that_subject);
 }
 
 }  // namespace
@@ -31,7 +31,7 @@ bool Authentication::request(ClientConnection& connection, Xid xid, client::OpCo
 
 bool Authentication::has_required_scheme(ClientConnection& connection, Xid xid) {
   const auto& schemes = parts_.options.access.required_schemes;
-  for (const znode::Identity& identity : *connection.identities) {
+  for (const znode::Identity& identity : *connection.identities()) {
     if (std::ranges::find(schemes, identity.scheme) != schemes.end()) return true;
   }
   parts_.remarks.refused(ClientRefused::Why::unproved, schemes.front(), connection);
@@ -43,10 +43,11 @@ bool Authentication::has_required_scheme(ClientConnection& connection, Xid xid) 
 std::optional<ExceededLimit> Authentication::limit_on_identities(const ClientConnection& connection,
                                                                  const znode::Identities& proved) const {
   const size_t max_bytes = parts_.state.options().max_txn_bytes;
-  if (!identities_fit(connection, proved, max_bytes))
+  // A learner forwards all identities with each write, and the leader drops a link that carries more.
+  if (replica::forwarded_bytes(*connection.identities()) + replica::forwarded_bytes(proved) > max_bytes)
     return ExceededLimit{OwnLimit::transaction_bytes, static_cast<int64_t>(max_bytes)};
   const int64_t limit = parts_.options.limits.identities;
-  if (limit == 0 || connection.identities->size() - 1 + proved.size() <= static_cast<size_t>(limit))
+  if (limit == 0 || connection.identities()->size() - 1 + proved.size() <= static_cast<size_t>(limit))
     return std::nullopt;
   return ExceededLimit{OwnLimit::identities, limit};
 }
@@ -63,7 +64,7 @@ bool Authentication::add_auth(ClientConnection& connection, Xid xid, std::string
     check_ensemble(connection, xid, packet->auth.view());
     return true;
   }
-  const auto proved = znode::authenticate(*packet, *connection.identities, parts_.state.options());
+  const auto proved = znode::authenticate(*packet, *connection.identities(), parts_.state.options());
   if (!proved) {
     parts_.remarks.refused(ClientRefused::Why::wrong_proof, std::string(packet->scheme.view()), connection);
     note_failure(connection, now);
@@ -82,7 +83,7 @@ bool Authentication::add_auth(ClientConnection& connection, Xid xid, std::string
     failures_.failed(connection.address(), now);
   if (packet->scheme == "digest") check_lossy_digest(connection, *packet, now);
   // `auth` has copied an earlier password's digest into ACLs, so that password must not match them.
-  if (!has_failed) add_identities(connection, *proved);
+  if (!has_failed) connection.add_identities(*proved);
   parts_.replies.header_at_once(connection, xid, ErrorCode::ok);
   return true;
 }
@@ -137,13 +138,13 @@ bool Authentication::sasl_step(ClientConnection& connection, Xid xid, std::strin
     reply_sasl(connection, xid, ErrorCode::ok, {});
     return true;
   }
-  if (!connection.login) connection.login = begin_sasl(*options);
-  const auto token = connection.login->step(request->token.view());
+  if (!connection.authentication.login_) connection.authentication.login_ = begin_sasl(*options);
+  const auto token = connection.authentication.login_->step(request->token.view());
   if (!token) {
     fail_sasl(connection, xid, token.fault().message, now);
     return true;
   }
-  if (connection.login->is_complete()) {
+  if (connection.authentication.login_->is_complete()) {
     if (const Status done = finish_sasl(connection, *options); !done) {
       fail_sasl(connection, xid, done.fault().message, now);
       return true;
@@ -163,7 +164,7 @@ std::unique_ptr<sasl::Exchange> Authentication::begin_sasl(const SaslOptions& op
 }
 
 Status Authentication::finish_sasl(ClientConnection& connection, const SaslOptions& options) {
-  const std::string& user = connection.login->user();
+  const std::string& user = connection.authentication.login_->user();
   const auto id = options.names.id_of(user);
   if (!id) return make_fault("no ACL identity can be derived from '{}'", user);
   znode::Identities proved = {{"sasl", *id}};
@@ -172,7 +173,7 @@ Status Authentication::finish_sasl(ClientConnection& connection, const SaslOptio
     parts_.refusals.report(*exceeded, connection.address());
     return make_fault("'{}' exceeds the limit on the identities of a connection", user);
   }
-  add_identities(connection, proved);
+  connection.add_identities(proved);
   return ok_status();
 }
 

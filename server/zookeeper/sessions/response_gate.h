@@ -78,7 +78,7 @@ class ResponseGate {
   // False: the response must not leave.
   bool renew(ClientConnection& connection, Now now);
   void await_confirmation(ClientConnection& connection) {
-    connection.renewal_round = wanted_round_ = started_round_ + 1;
+    connection.gate.renewal_round_ = wanted_round_ = started_round_ + 1;
   }
 
   replica::SessionHost& host_;

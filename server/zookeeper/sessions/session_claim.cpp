@@ -25,7 +25,8 @@ void claim_session(replica::SessionHost& host, ClientConnection& connection, con
   client::encode_multi(writer, {{client::OpCode::check, client::CheckVersionRequest{"/", -1}}});
   const Xid cxid{kFirstClaimXid + static_cast<int32_t>(host.server().self.value % kClaimXids)};
   host.submit(
-      0, {connection.session, cxid, client::OpCode::multi, body, connection.identities, session_check}, now);
+      0, {connection.session(), cxid, client::OpCode::multi, body, connection.identities(), session_check},
+      now);
 }
 
 bool is_claim_xid(int32_t cxid) {

@@ -15,14 +15,14 @@ Sessions::Sessions(replica::SessionHost& host, ClientTable& clients, Remarks& re
 }
 
 ErrorCode Sessions::check_reader(const ClientConnection& connection, bool is_stale, Now now) {
-  if (is_stale) return readers_.check(connection.session, replica::kOwnClients);
-  return readers_.admit(connection.session, replica::kOwnClients, connection.timeout_ms, now);
+  if (is_stale) return readers_.check(connection.session(), replica::kOwnClients);
+  return readers_.admit(connection.session(), replica::kOwnClients, connection.timeout_ms(), now);
 }
 
 std::optional<bool> Sessions::resume(const ClientConnection& connection, Now now) {
-  const SessionId session = connection.session;
-  if (!is_read_only_) return host_.resume_session(connection.id.value, session, connection.timeout_ms, now);
-  if (!readers_.touch(session, connection.timeout_ms, now) && !host_.state().has_session(session))
+  const SessionId session = connection.session();
+  if (!is_read_only_) return host_.resume_session(connection.id.value, session, connection.timeout_ms(), now);
+  if (!readers_.touch(session, connection.timeout_ms(), now) && !host_.state().has_session(session))
     return false;
   begin_reader(connection, now);
   return true;

@@ -46,7 +46,7 @@ class Sessions {
   // ended or is ending. session_moved: another server serves it.
   ErrorCode check(const ClientConnection& connection, bool is_stale, Now now) {
     if (is_read_only_) return check_reader(connection, is_stale, now);
-    return host_.check_session(connection.session, connection.timeout_ms, !is_stale, now);
+    return host_.check_session(connection.session(), connection.timeout_ms(), !is_stale, now);
   }
   // As SessionHost::resume_session().
   std::optional<bool> resume(const ClientConnection& connection, Now now);
@@ -55,7 +55,7 @@ class Sessions {
 
   // --- These require is_read_only().
   void begin_reader(const ClientConnection& connection, Now now) {
-    readers_.track(connection.session, connection.timeout_ms, now);
+    readers_.track(connection.session(), connection.timeout_ms(), now);
   }
   // False: it is a global session, which this server cannot end.
   bool end_reader(SessionId session);
