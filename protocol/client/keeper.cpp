@@ -22,10 +22,7 @@ bool skip_record(OpCode type, jute::Reader& reader) {
 }  // namespace
 
 std::string_view name_of_extension(OpCode type) {
-  constexpr auto kNames = std::to_array<std::string_view>(
-      {"filteredList", "checkNotExists", "createIfNotExists", "removeRecursive", "checkStat", "tryRemove",
-       "listWithData", "listRecursive"});
-  return kNames.at(static_cast<size_t>(type) - static_cast<size_t>(kFilteredList));
+  return name_of(type);
 }
 
 std::optional<std::string_view> record_of(OpCode type, std::string_view bytes) {

@@ -31,12 +31,12 @@ replica::ServerStats report_counters(const ServerCounters& counters) {
                                                                    "wrong_proof", "no_login",  "throttled",
                                                                    "not_serving", "drained",   "protocol"};
   for (size_t i = 0; i < kWays.size(); ++i) stats.refused.emplace_back(kWays[i], counters.refused[i]);
-  for (size_t i = 0; i < kOperations.size();) {
-    const Operation& first = kOperations[i];
+  for (size_t i = 0; i < client::kOperations.size();) {
+    const client::OperationRow& first = client::kOperations[i];
     Summary times_us;
-    for (; i < kOperations.size() && kOperations[i].metric == first.metric; ++i)
+    for (; i < client::kOperations.size() && client::kOperations[i].metric == first.metric; ++i)
       times_us.add(counters.latencies_us[i]);
-    const bool is_update = !first.metric.empty() && client::kind_of(first.type) == client::OpKind::write;
+    const bool is_update = !first.metric.empty() && first.kind == client::OpKind::write;
     (is_update ? stats.update_latency_us : stats.read_latency_us).add(times_us);
     if (first.metric.empty()) continue;
     stats.answered.emplace_back(first.metric, times_us.count());
@@ -51,7 +51,7 @@ ConnectionStatus report_connection(const ClientConnection& connection) {
   status.id = connection.id;
   status.session = connection.session();
   status.user = user_among(*connection.identities());
-  status.last_op = operation_of(counters.last_op).short_name;
+  status.last_op = client::row_of(counters.last_op).short_name;
   status.outstanding = connection.outstanding();
   status.received = counters.received;
   status.sent = counters.sent;

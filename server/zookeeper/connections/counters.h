@@ -7,10 +7,9 @@
 
 #include "protocol/base/summary.h"
 #include "protocol/base/time.h"
-#include "protocol/client/opcode.h"
+#include "protocol/client/operation_table.h"
 #include "server/replica/api/status.h"
 #include "server/zookeeper/api/remark.h"
-#include "server/zookeeper/connections/operations.h"
 
 namespace paddock::zookeeper {
 
@@ -71,7 +70,7 @@ struct ServerCounters : replica::ClientCounters {
   LatencyStats latency;
   SizeStats response_size;
   std::array<int64_t, ClientRefused::kWays> refused{};
-  std::array<Summary, kOperations.size()> latencies_us;
+  std::array<Summary, client::kOperations.size()> latencies_us;
 };
 
 }  // namespace paddock::zookeeper

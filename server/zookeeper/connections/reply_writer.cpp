@@ -54,7 +54,7 @@ void ReplyWriter::count_answer(ClientConnection& to, const Asked& asked, Instant
   counters.last_response = now;
   counters.latency.add(latency_ms);
   counters_.latency.add(latency_ms);
-  counters_.latencies_us[index_of(asked.type)].add((now.ns - asked.received.ns) / 1000);
+  counters_.latencies_us[client::index_of(asked.type)].add((now.ns - asked.received.ns) / 1000);
 }
 
 }  // namespace paddock::zookeeper

@@ -6,11 +6,11 @@
 
 #include "protocol/client/keeper.h"
 #include "protocol/client/multi.h"
+#include "protocol/client/operation_table.h"
 #include "protocol/client/past_records.h"
 #include "protocol/client/records.h"
 #include "protocol/client/subtree_read.h"
 #include "protocol/jute/codec.h"
-#include "server/zookeeper/connections/operations.h"
 
 namespace paddock::zookeeper {
 namespace {
@@ -109,7 +109,7 @@ std::string_view path_asked(OpCode type, std::string_view body) {
     reader.read_int();
     if (reader.read_bool()) return type == OpCode::multi_read ? client::first_subtree_path(body) : "";
     reader.read_int();
-  } else if (!operation_of(type).begins_with_path) {
+  } else if (client::row_of(type).start != client::OpStart::path) {
     return {};
   }
   const jute::Buffer path = reader.read_buffer();
@@ -118,22 +118,9 @@ std::string_view path_asked(OpCode type, std::string_view body) {
 
 size_t watches_asked(OpCode type, std::string_view body) {
   const jute::Reader reader(body);
-  if (type == keeper::kFilteredList || type == keeper::kListWithData) return of_read(reader);
-  switch (type) {
-    case OpCode::exists:
-    case OpCode::get_data:
-    case OpCode::get_children:
-    case OpCode::get_children2:
-      return of_read(reader);
-    case OpCode::add_watch:
-      return of_add_watch(reader);
-    case OpCode::set_watches:
-      return of_set_watches(reader, false);
-    case OpCode::set_watches2:
-      return of_set_watches(reader, true);
-    default:
-      return 0;
-  }
+  if (client::row_of(type).effect == client::OpEffect::watches) return of_read(reader);
+  if (type == OpCode::add_watch) return of_add_watch(reader);
+  return restores_watches(type) ? of_set_watches(reader, type == OpCode::set_watches2) : 0;
 }
 
 size_t watches_of_keeper_multi_read(std::string_view body) {
@@ -165,21 +152,9 @@ bool takes_long(const znode::State& state, OpCode type, std::string_view body) {
 }
 
 bool grows(OpCode type, std::string_view body) {
-  if (type == keeper::kExtendedMulti) return any_operation(body, grows);
-  if (type == keeper::kCreateIfNotExists) return true;
-  switch (type) {
-    case OpCode::create:
-    case OpCode::create2:
-    case OpCode::create_container:
-    case OpCode::create_ttl:
-    case OpCode::set_data:
-    case OpCode::set_acl:
-      return true;
-    case OpCode::multi:
-      return !only_deletes(body);
-    default:
-      return false;
-  }
+  const client::OpEffect effect = client::row_of(type).effect;
+  if (effect != client::OpEffect::of_parts) return effect == client::OpEffect::grows;
+  return type == OpCode::multi ? !only_deletes(body) : any_operation(body, grows);
 }
 
 bool creates_ephemeral(OpCode type, std::string_view body) {

@@ -105,7 +105,7 @@ bool RequestPath::must_wait(const ClientConnection& connection, OpCode type, siz
 }
 
 void RequestPath::read(ClientConnection& connection, const Asked& asked, std::string_view body, Now now) {
-  if (parts_.options.linearizable_reads && operation_of(asked.type).reads_tree)
+  if (parts_.options.linearizable_reads && client::row_of(asked.type).reads_tree())
     return parts_.linearizable_reads.hold(connection, asked, body);
   if (!connection.waiting().empty()) return parts_.reads.enqueue(connection, asked, body);
   parts_.reads.serve(connection, asked, body, *connection.identities(), now.monotonic);
