@@ -30,6 +30,8 @@ TEST_CASE("a request is named by what there is of it") {
         "create of /" + std::string(199, 'x') + "...");
   CHECK(glimpse_of(request(1, 3, std::string("/\n\0", 3))) == "create of /\\x0a\\x00");
   CHECK(glimpse_of(request(1, -1, "/abc")) == "create");
+  CHECK(glimpse_of(request(502, 4, "/abc")) == "createIfNotExists of /abc");
+  for (int32_t type = 500; type <= 507; ++type) CHECK(glimpse_of(request(type, 4, "/abc")).ends_with(" of /abc"));
   CHECK(glimpse_of(request(14, 4, "/abc")) == "multi");
   CHECK(glimpse_of(request(77, 4, "/abc")) == "unknown");
 }
