@@ -70,6 +70,9 @@ struct Command {
   bool is_offline = false;             // it never contacts a server, so no profile is read for it
   std::string_view count_advice = {};  // follows "too many arguments"
   bool (*is_offline_with)(const Arguments&) = nullptr;  // as is_offline, for some arguments
+  // Whether it deletes or overwrites a whole subtree of the shell's own ensemble. The shell refuses that if
+  // it may have reached the wrong ensemble (server_conflict.h). Null: never.
+  bool (*destroys)(const Arguments&) = nullptr;
 };
 
 struct Family {

@@ -320,6 +320,8 @@ shell::Command etcd_command() {
           "'etcd import' loads a snapshot into a running ensemble.\n\n"
           "'etcd restore' with --prefix or --all-keys returns those keys to a time, a revision or a backup.\n"
           "With only --from, it restores etcd's whole keyspace from a backup or a snapshot file.",
+      .destroys =
+          [](const shell::Arguments& given) { return !given.has("--missing") && !given.has("--dry-run"); },
   };
 }
 

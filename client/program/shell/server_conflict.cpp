@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "client/program/shell/ensemble/ensemble.h"
-#include "client/program/shell/trees/place.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -38,18 +37,6 @@ std::string server_conflict(const cli::Profile& profile, const cli::Arguments& o
   if (name_one_tree(variable, servers)) return {};
   return fmt::format("PADDOCK_PROFILE selects {} ({}), and overrides PADDOCK_SERVER={}", servers,
                      profile.path, variable);
-}
-
-bool replaces_subtree(const cli::Command& command, const cli::Arguments& arguments) {
-  const std::string_view name = command.name;
-  if (name == "delete") return arguments.has("-r");
-  if (name == "find") return arguments.has("-delete");
-  if (name == "setAcl") return arguments.has("-R");
-  if (name == "history") return arguments.count() == 2 && arguments.has("-r");  // purge
-  if (name == "restore" || name == "etcd") return !arguments.has("--missing") && !arguments.has("--dry-run");
-  if (name == "mirror" || (name == "cp" && arguments.has("-r") && arguments.has("--overwrite")))
-    return Place::is_path(arguments.at(1));
-  return name == "deleteall";
 }
 
 }  // namespace paddock::client::shell

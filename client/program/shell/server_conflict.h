@@ -1,6 +1,6 @@
 // $PADDOCK_PROFILE takes precedence over $PADDOCK_SERVER. A script that sets only the second may therefore
-// reach another ensemble than its author meant. These functions detect that, and say which commands must not
-// run then.
+// reach another ensemble than its author meant. This detects that. cli::Command::destroys says which
+// commands must not run then.
 #pragma once
 
 #include <string>
@@ -16,8 +16,5 @@ std::string server_conflict(const cli::Profile& profile, const cli::Arguments& o
                             const cli::Command* command);
 // The ways out, for messages about a conflict.
 inline constexpr std::string_view kConflictAdvice = "Choose with -s or --profile, or unset one variable";
-
-// Whether the command deletes or overwrites a whole subtree of the shell's own ensemble. Pure.
-bool replaces_subtree(const cli::Command& command, const cli::Arguments& arguments);
 
 }  // namespace paddock::client::shell

@@ -67,7 +67,7 @@ ExitCode Shell::run(const cli::Invocation& line) {
     return fail(ExitCode{command.usage_code},
                 fmt::format("{}: {}\nusage: {}", name, line.error, cli::usage_text(command)));
   }
-  if (!options_.conflict.empty() && replaces_subtree(command, line.arguments)) {
+  if (!options_.conflict.empty() && command.destroys != nullptr && command.destroys(line.arguments)) {
     return wrong_usage(
         fmt::format("{}: nothing was changed, because PADDOCK_PROFILE and PADDOCK_SERVER disagree. {}", name,
                     kConflictAdvice));

@@ -25,6 +25,19 @@ Result<TxnOp> operation(std::string_view line) {
 
 }  // namespace
 
+TEST_CASE("every command that changes something says whether it destroys a subtree") {
+  const std::set<std::string_view> harmless = {
+      "addauth", "backup", "balance", "bench", "close", "completion", "config", "connect", "create", "delquota", "drain",
+      "edit", "elect", "events", "exit", "health", "help", "limit", "lock", "multi", "printwatches", "pwd", "quit", "reconfig",
+      "redo", "scrub", "semaphore", "service", "session", "set", "setquota", "slow", "top", "undrain", "version", "whoami"};
+  for (const Family& family : command_table()) {
+    for (const Command& command : family.commands) {
+      INFO(command.name << " needs `only_reads`, `destroys`, or a place in this test's list");
+      CHECK((command.only_reads || command.destroys != nullptr) != harmless.contains(command.name));
+    }
+  }
+}
+
 TEST_CASE("every command is found by its name, has a summary and can be run") {
   std::set<std::string_view> names;
   for (const Family& family : command_table()) {

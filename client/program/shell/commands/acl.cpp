@@ -122,6 +122,7 @@ Family acl_commands() {
                .least = 2,
                .most = 2,
                .run = set_acl,
+               .destroys = [](const Arguments& given) { return given.has("-R"); },
            },
            {
                .name = "addauth",

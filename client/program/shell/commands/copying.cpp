@@ -292,6 +292,10 @@ Family copying_commands() {
                .paths = 2,
                .run = cp,
                .places = true,
+               .destroys =
+                   [](const Arguments& given) {
+                     return given.has("-r") && given.has("--overwrite") && Place::is_path(given.at(1));
+                   },
            },
            {
                .name = "mirror",
@@ -305,6 +309,7 @@ Family copying_commands() {
                .paths = 2,
                .run = mirror,
                .places = true,
+               .destroys = [](const Arguments& given) { return Place::is_path(given.at(1)); },
            }}};
 }
 

@@ -156,6 +156,7 @@ Command delete_command() {
       .run = run_delete,
       .places = true,
       .also = "rm",
+      .destroys = [](const Arguments& given) { return given.has("-r"); },
   };
 }
 
@@ -171,6 +172,7 @@ Command deleteall_command() {
       .run = run_deleteall,
       .places = true,
       .also = "rmr",
+      .destroys = [](const Arguments&) { return true; },
   };
 }
 

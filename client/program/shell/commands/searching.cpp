@@ -157,6 +157,7 @@ Family searching_commands() {
                .details = "-delete keeps PATH itself, nodes that change meanwhile, and nodes with a child "
                           "that stays.\nIt deletes ephemeral nodes only with -e. It exits with 0 also if "
                           "nothing matches.",
+               .destroys = [](const Arguments& given) { return given.has("-delete"); },
            },
            {
                .name = "grep",

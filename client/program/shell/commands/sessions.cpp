@@ -140,6 +140,7 @@ Family session_commands() {
            .places = true,
            .details = "PATH may be a deleted node. 'history purge' removes its earlier values from all servers.\n"
                       "As JSON, --reach prints the fields zxid, time, limit and gaps.",
+           .destroys = [](const Arguments& given) { return given.count() == 2 && given.has("-r"); },  // purge
        },
        {
            .name = "redo",

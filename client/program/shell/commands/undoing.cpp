@@ -105,6 +105,7 @@ Command restore_command() {
           "With --from and --data-dir, it fills the empty data directory of a stopped server.\n\n"
           "--from also takes a file from 'etcdctl snapshot save'. The present data is then saved in FILE.pre-restore.",
       .is_offline_with = [](const Arguments& given) { return given.has(kDataDirFlag.name); },
+      .destroys = [](const Arguments& given) { return !given.has("--missing") && !given.has("--dry-run"); },
   };
 }
 
