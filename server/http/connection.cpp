@@ -8,7 +8,6 @@
 
 #include "server/http/worker.h"
 #include "server/net/farewell.h"
-#include "server/net/receive_buffer.h"
 
 namespace paddock::http {
 namespace {
@@ -46,6 +45,7 @@ Connection::Connection(Worker& worker, net::Stream stream, std::unique_ptr<Respo
       responder_(std::move(responder)),
       first_bytes_due_(worker.state().now.plus_ms(responder_->limits.head_timeout_ms)) {
   tune_socket(stream_.socket());
+  responder_->receive_cap.accepted(stream_.socket().native_handle());
 }
 
 void Connection::start() {
@@ -54,10 +54,7 @@ void Connection::start() {
 }
 
 void Connection::await_input() {
-  if (closed_) return;
-  if (responder_->needs_small_buffer && !std::exchange(is_capped_, true))
-    net::cap_receive_buffer(stream_.socket().native_handle());
-  if (reading_ || input_ended_ || (session_ && !session_->wants_input())) return;
+  if (closed_ || reading_ || input_ended_ || (session_ && !session_->wants_input())) return;
   reading_ = true;
   stream_.wait_readable([self = shared_from_this()](const boost::system::error_code&) { self->read(); });
 }
@@ -71,10 +68,9 @@ void Connection::read() {
   std::string& space = worker_.read_buffer_;
   space.resize(kReadBytes);
   boost::system::error_code error;
-  const size_t wanted =
-      responder_->may_need_small_buffer && !is_in_burst_ ? net::kFirstReadBytes : kReadBytes;
-  const size_t count = stream_.read_some(boost::asio::buffer(space, wanted), error);
-  is_in_burst_ = count >= net::kFirstReadBytes;
+  net::ReceiveCap& cap = responder_->receive_cap;
+  const size_t count = stream_.read_some(boost::asio::buffer(space, cap.read_size(kReadBytes)), error);
+  cap.note_read(count);
   if (error == boost::asio::error::eof && session_ && responder_->limits.serves_half_closed) {
     input_ended_ = true;
     session_->end_input();

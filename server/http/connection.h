@@ -63,8 +63,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool reading_ = false;  // a wait for input is pending, here or in the worker's queue
   bool awaits_room_ = false;
   bool flush_pending_ = false;
-  bool is_capped_ = false;    // its receive buffer
-  bool is_in_burst_ = false;  // see net::kFirstReadBytes
   bool closed_ = false;
 };
 

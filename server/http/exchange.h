@@ -25,6 +25,7 @@
 #include "protocol/base/time.h"
 #include "server/http/limits.h"
 #include "server/http/output_queue.h"
+#include "server/net/receive_buffer.h"
 
 namespace paddock::http {
 
@@ -142,10 +143,8 @@ class Responder {
   ThreadState& thread;
   const Limits& limits;
   const uint64_t id;  // of the connection
-  // Once it is set, the connection caps its receive buffer (server/net/receive_buffer.h).
-  bool needs_small_buffer = false;
-  bool may_need_small_buffer = false;  // a later request may set the former
-  std::string rejection;               // why a stream was reset; not yet logged
+  net::ReceiveCap receive_cap;
+  std::string rejection;  // why a stream was reset; not yet logged
 };
 
 }  // namespace paddock::http

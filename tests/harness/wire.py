@@ -28,8 +28,8 @@ class Closed(Exception):
 class Wire:
     """One TCP connection. Not thread-safe."""
 
-    def __init__(self, address, timeout=30.0):
-        self.socket = socket.create_connection(address, timeout=timeout)
+    def __init__(self, address, timeout=30.0, connected=None):
+        self.socket = connected or socket.create_connection(address, timeout=timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.timeout = timeout
         self.buffer = bytearray()

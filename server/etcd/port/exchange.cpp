@@ -92,12 +92,6 @@ etcd::CallEvent& ConnectionState::add_event(etcd::CallEvent::Kind kind, uint32_t
   return event;
 }
 
-void ConnectionState::note_upload() {
-  if (!std::exchange(may_need_small_buffer, false)) return;
-  buffer_permit = calls.memory->buffer_permits.take(calls.limits.max_uncapped_uploaders);
-  needs_small_buffer = !buffer_permit;
-}
-
 void ConnectionState::note_drained(size_t bytes) {
   drained_bytes += bytes;
   if (drained_bytes < etcd::kConnectionDrainStep) return;
@@ -184,7 +178,7 @@ void Exchange::claim_memory(size_t bytes) {
   claim_->call = {connection_.id, stream_};
   CallState& thread = connection_.calls;
   awaits_memory_ = !thread.large_requests.request(*claim_, bytes, *thread.memory);
-  connection_.note_upload();
+  if (connection_.receive_cap.note_upload()) connection_.receive_cap.cap();
 }
 
 void Exchange::release_claim() {

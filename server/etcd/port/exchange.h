@@ -57,7 +57,7 @@ class ConnectionState final : public http::Responder {
       : Responder(state, shared.limits, connection),
         calls(shared),
         caller(std::make_shared<const etcd::Caller>(std::move(client))) {
-    may_need_small_buffer = shared.limits.max_uncapped_uploaders != SIZE_MAX;
+    receive_cap = {shared.memory->buffer_permits, shared.limits.max_uncapped_uploaders};
   }
 
   Result<std::unique_ptr<http::Session>> open_session(std::string_view first_bytes) override;
@@ -71,14 +71,11 @@ class ConnectionState final : public http::Responder {
   void resume(http::Session& session, uint32_t stream);
   etcd::CallEvent& add_event(etcd::CallEvent::Kind kind, uint32_t stream);
   void note_drained(size_t bytes);
-  // A large request has begun, so the connection needs a permit or a capped receive buffer.
-  void note_upload();
 
   CallState& calls;
   const std::shared_ptr<const etcd::Caller> caller;
   size_t request_bytes = 0;
   size_t drained_bytes = 0;  // not yet reported
-  net::BufferPermits::Permit buffer_permit;
 
  private:
   RequestHead head_;

@@ -88,9 +88,7 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   WireChannel* channel_to_move_to() override;
   void schedule_batch() override;
   void park(std::shared_ptr<Connection> connection) override { parked_.push_back(std::move(connection)); }
-  BufferPermits::Permit take_buffer_permit() override {
-    return permits_.take(options_.max_uncapped_uploaders);
-  }
+  const BufferPermits& buffer_permits() const override { return permits_; }
   void await_service(std::shared_ptr<Connection> connection) override;
   void may_resume() override;
   void output_taken() override { accepting_ ? may_resume() : schedule_batch(); }

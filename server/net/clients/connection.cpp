@@ -49,12 +49,14 @@ Connection::Connection(ConnectionId id, std::string address, std::string remote,
       id_(id),
       share_(std::move(share)),
       language_(language),
+      receive_cap_(owner.buffer_permits(), owner.options().max_uncapped_uploaders),
       socket_(owner.poller(), *this),
       relay_(*this),
       address_(std::move(address)),
       remote_(std::move(remote)) {}
 
 void Connection::start(DetachedStream stream) {
+  receive_cap_.accepted(stream.descriptor());
   if (!socket_.attach(std::move(stream))) return lose();
   if (language_ == Language::plain) count_plaintext(owner_.counters(), address_);
   if (language_ == Language::tls && !begin_tls()) return leave();
@@ -158,10 +160,9 @@ void Connection::read() {
   if ((language_ == Language::either || phase_ == Phase::securing) && !find_language()) return;
   jute::FrameSplitter& input = begun_ ? *begun_ : owner_.scratch();
   error_code error;
-  std::span<char> space = input.space(begun_ ? kReadBehindBegun : kReadBytes);
-  if (!is_in_burst_ && may_need_cap()) space = space.first(kFirstReadBytes);
-  const size_t count = wire_->read_some(space, error);
-  is_in_burst_ = count >= kFirstReadBytes;
+  const std::span<char> space = input.space(begun_ ? kReadBehindBegun : kReadBytes);
+  const size_t count = wire_->read_some(space.first(receive_cap_.read_size(space.size())), error);
+  receive_cap_.note_read(count);
   if (count == 0) return error == asio::error::would_block ? arm_read() : lose();
   owner_.counters().bytes_received += count;
   owner_.schedule_batch();
@@ -296,7 +297,7 @@ void Connection::await_rest(std::string_view begun) {
   // On a slow link, the frame can take longer than the session timeout, and no ping can pass it.
   if (take_heard()) owner_.handler().on_backlog(id_, true, false);
   if (owner_.options().large_frame_bytes == SIZE_MAX) return;
-  bound_receive_buffer();
+  if (receive_cap_.note_upload()) wire_->cap_input();
   if (claim_.stage == FrameBudget::Stage::none) owner_.large_frames().request(claim_, length);
   uploaded_at_ = std::chrono::steady_clock::now();
   if (claim_.is_waiting()) park();
@@ -392,20 +393,9 @@ void Connection::park() {
   parked_ = true;
   parked_at_ = std::chrono::steady_clock::now();
   // A pipeline of smaller requests fills the buffer as an upload does.
-  if (sends_much_) bound_receive_buffer();
+  if (sends_much_ && receive_cap_.note_upload()) wire_->cap_input();
   owner_.park(shared_from_this());
   owner_.schedule_batch();
-}
-
-bool Connection::may_need_cap() const {
-  return !is_capped_ && !buffer_permit_ && owner_.options().max_uncapped_uploaders != SIZE_MAX;
-}
-
-void Connection::bound_receive_buffer() {
-  if (!may_need_cap()) return;
-  buffer_permit_ = owner_.take_buffer_permit();
-  is_capped_ = !buffer_permit_;
-  if (is_capped_) wire_->cap_input();
 }
 
 // Its end is looked out for: until then it counts against the limits of its address.

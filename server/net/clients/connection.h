@@ -55,7 +55,7 @@ class ConnectionOwner {
   virtual void schedule_batch() = 0;
   // Not read any more until resume(); the owner asks wants_to_resume() at its own pace.
   virtual void park(std::shared_ptr<Connection> connection) = 0;
-  virtual BufferPermits::Permit take_buffer_permit() = 0;
+  virtual const BufferPermits& buffer_permits() const = 0;
   // Its connect request is there, and the handler awaits a service: let_in(), soon.
   virtual void await_service(std::shared_ptr<Connection> connection) = 0;
   // Its session was accepted: a parked connection may go on.
@@ -207,8 +207,6 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool deliver_first(jute::FrameSplitter& input);
   bool deliver_frames(jute::FrameSplitter& input, Turn& turn);
   void park();
-  bool may_need_cap() const;
-  void bound_receive_buffer();
   void await_service();
   // Whether the frame that begins there may come in. Undecided: too little of it is there.
   enum class Admission { taken, undecided, refused };
@@ -243,10 +241,9 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool has_large_buffer_ = false;  // begun_ was sized for a claimed frame that has been delivered
   bool sends_first_ = false;       // see detect_blocked_sender()
   bool sends_much_ = false;        // its last read was large
-  bool is_in_burst_ = false;       // see kFirstReadBytes
-  bool is_capped_ = false;         // its receive buffer
   int32_t deadlines_ = 1;
   size_t deferred_bytes_ = 0;
+  ReceiveCap receive_cap_;
   FrameBudget::Claim claim_;
   size_t unscanned_bytes_ = 0;  // at the end of the input, for take_backlog_pings()
   std::optional<std::chrono::steady_clock::time_point> blocked_since_;
@@ -259,7 +256,6 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   size_t event_bytes_ = 0;  // sent since all output was last taken
   const std::string address_;
   const std::string remote_;
-  BufferPermits::Permit buffer_permit_;
   std::unique_ptr<HandshakeHandle> handshake_;  // while negotiating
   std::shared_ptr<const ClientCertificate> certificate_;
 };
