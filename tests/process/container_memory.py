@@ -16,6 +16,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import Ensemble, write
 from harness.etcd_gateway import EtcdError, Gateway
+from harness.http import ask
 from harness.jute import Writer
 from harness.servers import free_port
 from harness.wire import Session, create_body, path_body, read_stat
@@ -120,6 +121,13 @@ class Container(cases.ServerCase):
         self.resize(4 * LIMIT_MIB)
         self.wait_for("the new limit", lambda: not self.findings(server) & {"low_memory", "memory_limit"}, 60)
         self.assertTrue(self.add(session, range(10_000, 10_200)))
+
+    def test_a_metric_shows_the_sockets_of_the_control_group(self):
+        port = free_port()
+        self.server({"admin.enableServer": "true", "admin.serverAddress": "127.0.0.1", "admin.serverPort": port}).start()
+        self.assertIn("\npaddock_memory_socket_bytes 0\n", ask(port, "/metrics").text)
+        (self.group / "memory.stat").write_text("anon 4096\nsock 7340032\n")
+        self.assertIn("\npaddock_memory_socket_bytes 7340032\n", ask(port, "/metrics").text)
 
     def test_a_setting_of_0_refuses_nothing(self):
         self.resize(32)

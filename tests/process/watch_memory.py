@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Leaked watches stay within the memory limit, and health names their client: watch_memory.py SERVER [--directory DIR] [test names]."""
 import json
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -8,6 +9,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.etcd_gateway import Gateway
+from harness.http import ask
 from harness.jute import Writer
 from harness.servers import free_port
 from harness.watch_leak import NO_NODE, REFUSED, leak_watches
@@ -35,6 +37,9 @@ class WatchMemory(cases.ServerCase):
                               check=False, timeout=120).stdout
         return {finding["what"]: json.dumps(finding) for line in text.splitlines() for finding in json.loads(line)["findings"]}
 
+    def watch_bytes(self):
+        return int(re.search(r"\npaddock_memory_watch_bytes (\d+)", ask(self.server.settings["admin.serverPort"], "/metrics").text)[1])
+
     def assert_others_are_served(self):
         other = self.connect()
         self.assertEqual(other.call("create", create_body("/state", bytes(10_000)))[1], 0)
@@ -42,7 +47,7 @@ class WatchMemory(cases.ServerCase):
         self.assertLess(anonymous_peak_mib(self.server), LIMIT_MIB)
 
     def test_a_leak_is_stopped_and_named_and_ends_with_its_client(self):
-        self.start()
+        self.start({"admin.enableServer": "true", "admin.serverAddress": "127.0.0.1", "admin.serverPort": free_port()})
         leaker = self.connect()
         count = leak_watches(leaker, PREFIX, TOO_MANY)
         self.assertTrue(TOO_MANY // 2 < count < TOO_MANY, count)
@@ -50,6 +55,7 @@ class WatchMemory(cases.ServerCase):
         self.assertEqual(leaker.call("exists", path_body("/none"))[1], NO_NODE)
         self.assert_others_are_served()
 
+        self.assertTrue(LIMIT_MIB << 18 < self.watch_bytes() < LIMIT_MIB << 20, self.watch_bytes())
         finding = self.findings()["low_memory"]
         address = f"127.0.0.1:{leaker.wire.socket.getsockname()[1]}"
         self.assertIn(f"{address} holds {count} watches", finding)
@@ -58,6 +64,7 @@ class WatchMemory(cases.ServerCase):
 
         leaker.close()
         self.wait_for("the end of the warning", lambda: "low_memory" not in self.findings(), 60)
+        self.assertLess(self.watch_bytes(), 1 << 20)
         self.assertEqual(leak_watches(self.connect(), PREFIX, 5000), 5000)
 
     def test_watches_are_restored_although_new_ones_are_refused(self):

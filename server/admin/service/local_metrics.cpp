@@ -10,6 +10,7 @@
 #include "server/admin/service/local_server.h"
 #include "server/net/descriptor_budget.h"
 #include "server/system/clock.h"
+#include "server/system/room_left.h"
 
 namespace paddock {
 namespace {
@@ -211,6 +212,8 @@ std::vector<admin::Metric> LocalServer::details() const {
   const auto memory = own.memory.value_or(reports::ServerReport::Memory{});
   details.push_back({"paddock_memory_used_bytes", memory.used_bytes});
   details.push_back({"paddock_memory_limit_bytes", memory.limit_bytes});
+  details.push_back(gauge("paddock_memory_socket_bytes", control_group_socket_bytes()));
+  details.push_back(gauge("paddock_memory_watch_bytes", parts_.zookeeper.watch_bytes()));
   details.push_back({"paddock_max_buffer_raised", int64_t{own.raised_max_buffer.has_value()}});
   details.push_back({"paddock_disk_low", int64_t{own.is_disk_low}});
   details.push_back({"paddock_disk_full", int64_t{own.full_disk.has_value()}});
