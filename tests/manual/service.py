@@ -170,10 +170,12 @@ class Reboots(JobCase):
         self.assertEqual(self.starts(), before)
 
     def miss_a_backup(self):
-        """The host is down at the time of the backup, so the timer fires while the server starts."""
+        """The host is down at the time of the backup, so the timer fires after its boot."""
         host = self.hosts["zk1"]
         self.follow(Job.SCHEDULE_BACKUPS)
+        # The timer's random delay of up to 30 minutes gives the server time to rejoin. This wait replaces it.
         override(host, "paddock-backup.timer", "[Timer]", "RandomizedDelaySec=0")
+        override(host, "paddock-backup.service", "[Service]", "ExecStartPre=/usr/bin/paddock wait-ready")
         for directory in (DATA, LOG):
             unit = host.run(f"systemd-escape --path --suffix=mount {directory}").strip()
             host.run(f"cat >'/etc/systemd/system/{unit}'", typed=f"[Mount]\nWhat=/var/lib/volumes{directory}\nWhere={directory}\nOptions=bind\n")
