@@ -65,7 +65,7 @@ class ArchiveService(JobCase):
             self.install_archive(name, directory)
             self.assertEqual(self.hosts[name].run("stat -c %a /var/lib/paddock").strip(), "700")
             self.shell(f"paddock drain {name}:2281; ssh {name} systemctl restart paddockd; paddock -s {name}:2281 wait-ready")
-            self.wait_healthy()
+            self.replay("$ paddock health")  # it reports another version until the last server
         self.assert_servers_run("/opt/paddock/bin")
 
 
