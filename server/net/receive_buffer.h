@@ -51,7 +51,7 @@ class ReceiveCap {
   // Call it before the first request is read.
   void accepted(int descriptor) {
     descriptor_ = descriptor;
-    if (permits_ == nullptr || !is_nearby(descriptor)) return;
+    if (permits_ == nullptr || !is_nearby(min_rtt_us_of(descriptor))) return;
     permits_ = nullptr;
     cap();
   }
@@ -71,19 +71,22 @@ class ReceiveCap {
   }
   void note_read(size_t bytes) { is_in_burst_ = bytes >= kFirstReadBytes; }
 
+  // Without a measurement, Linux reports UINT32_MAX, and gVisor reports 0.
+  static bool is_nearby(uint32_t min_rtt_us) { return min_rtt_us > 0 && min_rtt_us < 1000; }
+
  private:
   // One read of 64 KiB can make the kernel enlarge the buffer to a megabyte, before the server has seen that
   // an upload begins. This size is below the ten segments from which the kernel tunes the buffer.
   static constexpr size_t kFirstReadBytes = 8 << 10;
 
-  // Whether the shortest round trip so far took under 1 ms. False if the kernel has measured none. The mean
-  // would include the delayed acknowledgments of a TLS handshake.
-  static bool is_nearby(int descriptor) {
+  // The shortest round trip so far, or 0 if the kernel does not report it. The mean would include the delayed
+  // acknowledgments of a TLS handshake.
+  static uint32_t min_rtt_us_of(int descriptor) {
     // The kernel's tcp_info up to tcpi_min_rtt, in microseconds. glibc's declaration ends earlier.
     std::array<uint32_t, 38> info{};
     socklen_t length = sizeof info;
-    return ::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, info.data(), &length) == 0 &&
-           length == sizeof info && info.back() < 1000;
+    ::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, info.data(), &length);
+    return info.back();
   }
 
   const BufferPermits* permits_ = nullptr;  // null: it has decided
