@@ -259,8 +259,18 @@ class ReaderBesideEtcd(IsolatedCase):
         for address in self.ports[:2]:
             self.secure = address
             self.run_as("bob", "sync", "/")
-            self.assert_hidden(secret, "top --once --day -n 100")
-            self.assertIn("x509:CN=app", self.run_as("bob", "top", "--once", "--day", "-n", "100"))
+            self.assertIn(secret, self.reports_of_top("admin")[-1])
+            self.assertNotIn(secret, "".join(self.reports_of_top("bob")))
+
+    def reports_of_top(self, name):
+        """Returns reports up to the first that has the second server's user. A report omits a peer that needs more than a second to reply."""
+        reports = []
+
+        def has_second_server():
+            reports.append(self.run_as(name, "-o", "json", "top", "--once", "--day", "-n", "100"))
+            return "x509:CN=app" in reports[-1]
+        self.wait_for(f"{name} sees the users of the second server", has_second_server, PATIENCE_S)
+        return reports
 
     def add_limit(self, name):
         self.run_as("admin", "limit", "add", "--at", ":".join(self.secure), "--requests", "1000", name)
