@@ -106,11 +106,14 @@ class Shell(IsolatedCase):
         for command, copy in (("cp -r -a /app/config /old", "/old/password"), ("mirror /app/config /both/config", "/both/config/password"),
                               ("cp -r -a /app /public/app", "/public/app/config/password"), ("cp /app/config/password /top", "/top"),
                               (f"cp -r zk://127.0.0.1:{self.secure[1]}/app/config /remote", "/remote/password")):
+            # Other applications need a top-level node that was there before the copy.
             top = "/" + copy.split("/")[1]
-            self.assertRegex(self.run_as("admin", *command.split()), f"Warning: .* readable by others .* ACL of /app guards it. Restrict {top} ")
+            target = top if command.endswith(f" {top}") else "each copied node"
+            self.assertRegex(self.run_as("admin", *command.split()), f"Warning: .* readable by others .* ACL of /app guards it. Restrict {target} ")
             self.assertEqual(self.run_as("other", "get", copy), "hidden\n")
-        self.run_as("admin", "setAcl", "/old", "x509:CN=app:r")
-        self.run_as("other", "get", "/old/password", code=NO_PERMISSION)
+        for restricted, copy in (("/old", "/old/password"), ("-R /both/config", "/both/config/password")):
+            self.run_as("admin", "setAcl", *restricted.split(), "x509:CN=app:r")
+            self.run_as("other", "get", copy, code=NO_PERMISSION)
 
     def test_a_copy_from_a_chroot_to_an_ensemble_without_isolation_warns(self):
         self.start(ISOLATED)

@@ -107,8 +107,11 @@ std::string IsolationExposure::warning() {
       if (!tree::adds_readers(guard.acl, common_readers(guard_above(new_top), acls[i].value.first))) continue;
       exposed.add(copies[i]);
       if (!cause.empty()) continue;
+      // A top-level node above the copy, such as /locks, may have to admit other applications.
+      const bool is_top_copied = to.whole_path() == top_of(to.whole_path());
       cause = fmt::format("At the source, the ACL of {} guards it. ", top) +
-              (is_isolated ? fmt::format("Restrict {} with setAcl, or move the copy", new_top)
+              (is_isolated ? fmt::format("Restrict {} with setAcl, or move the copy",
+                                         is_top_copied ? new_top : "each copied node")
                            : "The destination has no isolation, so restrict each node with setAcl");
     }
   }
