@@ -83,6 +83,11 @@ class Editing(BrowserCase):
         self.assertEqual(self.zk.exists("/app").version, 0)
         self.assertTrue(self.saved("/app", "Save anyway").endswith(b'\n  "enabled": true\n},,'))
 
+    def test_a_syntax_error_quotes_several_lines_as_one(self):
+        self.edit(self.zk.create("/app", b"[1,\n2]")).send_keys(Keys.BACKSPACE, ",\nx]")
+        self.wait_text("Not valid JSON", "dialog")
+        self.assertNotIn("\\u000a", self.text(".validity"))
+
     def test_other_values_are_saved_without_a_warning(self):
         for number, value in enumerate((b"42", b"[section]", b'{"broken": ')):
             path = self.zk.create(f"/{number}", value)
@@ -92,7 +97,7 @@ class Editing(BrowserCase):
     def test_a_value_keeps_its_line_ends(self):
         for number, (before, typed, after) in enumerate((
                 ("a\r\nb\r\nc\r\n", "a\nB\nnew\nc\n", "a\r\nB\r\nnew\r\nc\r\n"), ("a\rb", "a\nb\nc", "a\rb\rc"), ("a\nb", "a\nb\nc", "a\nb\nc"),
-                ("a\nb\r\nc\nd\re\r\nf", "a\nB\nnew\nc\nd\nf\ng", "a\nB\r\nnew\r\nc\nd\rf\rg"),
+                ("a\nb\r\nc\nd\re\r\nf", "a\nB\nnew\nc\nd\nf\ng", "a\nB\r\nnew\r\nc\nd\rf\rg"), ("a\rb\nc", "a\n\nc", "a\r\rc"),
                 ('\ufeff{\r\n"a": 1}\r\n', '\ufeff{\n"a": 2}\n', '\ufeff{\r\n"a": 2}\r\n'))):
             area = self.edit(path := self.zk.create(f"/{number}", before.encode()))
             self.assertIn("The same data.", self.text("dialog"))
@@ -113,6 +118,11 @@ class Editing(BrowserCase):
         self.open("#/tree/app")
         self.click("Add a child")
         self.browser.find_element(By.CSS_SELECTOR, "dialog [aria-label=Name]").send_keys("db")
+        self.browser.find_element(By.CSS_SELECTOR, "dialog [aria-label=Scheme]").send_keys("ip")
+        self.browser.find_element(By.CSS_SELECTOR, "dialog [aria-label=Id]").send_keys("localhost")
+        self.click("Create")
+        self.wait_text("The ACL is invalid.", "dialog")
+        self.assertIn("10.0.0.0/8", self.text("dialog .problem"))
         self.click("Remove")
         self.click("Create")
         self.wait_text("An ACL needs at least one entry.", "dialog")

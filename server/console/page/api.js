@@ -22,7 +22,7 @@ const EXPLAINED = {
   NoChildrenForEphemerals: 'An ephemeral node cannot have children.',
   QuotaExceeded: 'The quota of this subtree does not allow it.',
   SystemError: 'The server could not do this. It may have reached a limit on disk space or memory: see Health.',
-  InvalidACL: 'The ACL is invalid.',
+  InvalidACL: 'The ACL is invalid. An id must fit its scheme, such as CN=web for x509 or 10.0.0.0/8 for ip. The scheme “auth” needs a login.',
   BadArguments: 'The path or the value is invalid.',
   MarshallingError: 'The response is too large for the console.',
   TooLarge: 'The value is too large for the console. Write it with “paddock set -f FILE”.',

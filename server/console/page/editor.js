@@ -22,7 +22,8 @@ function withLineEnds(original, edited) {
     }
     end = (kind === '+' ? replaced[used++] : ends[next++]) ?? end;
     if (kind === ' ' || used >= replaced.length) [replaced, used] = [[], 0];
-    parts.push(line, end);
+    // CR and LF around an empty line would become one line end.
+    parts.push(line, line === '' && end === '\n' && parts.at(-1) === '\r' ? '\r' : end);
   }
   return parts.slice(0, -1).join('');
 }

@@ -12,7 +12,7 @@ export function syntaxError(text) {
     JSON.parse(text.replace(/^\ufeff/, ''));
     return undefined;
   } catch (error) {
-    return error.message;
+    return error.message.replace(/\n\s*/g, ' ');
   }
 }
 
