@@ -140,6 +140,7 @@ class Live(BrowserCase):
     def test_locks_mistakes_neither_block_numbers_nor_uuids_for_recipes(self):
         client = self.client(self.start())
         client.create(f"/clickhouse/tables/{uuid.uuid4()}/block_numbers/all/block-", ephemeral=True, sequence=True, makepath=True)
+        client.create("/clickhouse/events/temp/abandonable_lock-", ephemeral=True, sequence=True, makepath=True)
         client.create(f"/clickhouse/sessions/{uuid.uuid4()}", b'{"version": 1}', ephemeral=True, makepath=True)
         client.create("/old/zlock-", b"old", ephemeral=True, sequence=True, makepath=True)
         client.Lock(f"/orders/{uuid.uuid4()}", "worker").acquire()

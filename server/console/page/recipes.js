@@ -7,8 +7,8 @@ import {originOf} from './identity.js';
 import {cached, childrenOf, glimpseOf, manyChildrenOf, nodeOf, orElse, statOf} from './nodes.js';
 import {join, link} from './route.js';
 
-// ClickHouse's block numbers end in "lock-" too.
-const PLACE = /^(?!block--?\d{10}$)(.*?)(__rlock__|__lock__|__READ__|__WRIT__|latch-|lease-|lock-)(-?\d{10})$/;
+// ClickHouse's block numbers end in "lock-" too, and so do the nodes that mark them as in use. None waits for another.
+const PLACE = /^(?!(?:block|abandonable_lock)--?\d{10}$)(.*?)(__rlock__|__lock__|__READ__|__WRIT__|latch-|lease-|lock-)(-?\d{10})$/;
 const ITEM = /^(?:entry-(\d{3})-|qn-)(-?\d{10})$/;
 const PARTY = /__party__$/;
 const LAST_NUMBER = 2147483647;
