@@ -17,27 +17,27 @@ paddock_pch(paddock_pch_test HEADERS <catch2/catch.hpp> LINKS fmt::fmt Catch2::C
 paddock_pch(paddock_pch_test_client HEADERS <boost/asio.hpp> LINKS paddock_asio paddock_test_flags)
 
 # What tests share about records: ZooKeeper's recorded bytes, generated values, the laws they obey.
-paddock_room(tests/records LINKS protocol/base protocol/jute protocol/client)
-set_source_files_properties("${CMAKE_SOURCE_DIR}/tests/records/samples.cpp" PROPERTIES
+paddock_room(tests/support/records LINKS protocol/base protocol/jute protocol/client)
+set_source_files_properties("${CMAKE_SOURCE_DIR}/tests/support/records/samples.cpp" PROPERTIES
   COMPILE_DEFINITIONS "PADDOCK_SOURCE_DIR=\"${CMAKE_SOURCE_DIR}\"")
 
 # Certificates made for a test.
-paddock_room(tests/certs LINKS protocol/base protocol/certs)
+paddock_room(tests/support/certs LINKS protocol/base protocol/certs)
 
 # Directories that a test has for itself.
-paddock_room(tests/files)
+paddock_room(tests/support/files)
 
 # A server as the admin commands see it.
-paddock_room(tests/views LINKS server/admin)
+paddock_room(tests/support/views LINKS server/admin)
 
 # Names that hang.
-paddock_room(tests/names LINKS protocol/base ${CMAKE_DL_LIBS})
+paddock_room(tests/support/names LINKS protocol/base ${CMAKE_DL_LIBS})
 
 # Disks that fail and forget, under the real code of the store.
-paddock_room(tests/disks LINKS protocol/base server/store)
+paddock_room(tests/support/disks LINKS protocol/base server/store)
 
 # Histories of what clients heard, and whether they are linearizable.
-paddock_room(tests/registers LINKS protocol/base)
+paddock_room(tests/support/registers LINKS protocol/base)
 
 # A replica with its ZooKeeper front end.
 paddock_room(tests/support/replica LINKS server/replica server/zookeeper)
@@ -47,7 +47,7 @@ paddock_headers(tests/sim violation.h LINKS fmt::fmt)
 paddock_room(tests/support/etcd LINKS server/etcd tests/sim/violation)
 
 # A server among peers that lie.
-paddock_room(tests/siege LINKS protocol/jute protocol/quorum protocol/txn tests/support/replica)
+paddock_room(tests/support/siege LINKS protocol/jute protocol/quorum protocol/txn tests/support/replica)
 
 # A test that is a Python program and works in a directory, which it leaves behind when it fails. ARGN: program and arguments.
 execute_process(COMMAND "${CMAKE_SOURCE_DIR}/scripts/python" -c "import sys; print(sys.executable, end='')"

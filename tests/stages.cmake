@@ -3,7 +3,7 @@
 
 # scripts/test, and plain ctest. These tests must pass on any machine.
 paddock_stage(quick
-  unit/protocol_* unit/server_* unit/client* znode isolation tests_registers scenarios sim_fixed_seeds fuzz_replay_*
+  unit/protocol_* unit/server_* unit/client* znode isolation tests_support_registers scenarios sim_fixed_seeds fuzz_replay_*
   kazoo differential differential_comparison libraries_c apache_keys documented_keys interop_together
   kill power_cut ensemble_killed rolling_restart rot_shortened single_threaded_mixed_load
   leader_priority_settings voter_links_hosts keeper_basics undelete undo_model

@@ -3,7 +3,7 @@
 # the preset `asan` (clang) builds fuzz_<name> too, which scripts/fuzz runs.
 #
 # An input that found a fault goes into the corpus; seed_corpora makes the first ones from tests/vectors.
-paddock_headers(tests/fuzz fuzz_target.h LINKS protocol/base tests/records)
+paddock_headers(tests/fuzz fuzz_target.h LINKS protocol/base tests/support/records)
 paddock_headers(tests/fuzz model_tree.h LINKS protocol/base protocol/client)
 add_custom_target(fuzzers)
 add_library(paddock_replay STATIC replay_main.cpp)
@@ -59,10 +59,10 @@ paddock_fuzz(checkpoint_entry LINKS znode)
 paddock_fuzz(keeper_request LINKS znode protocol/txn)
 paddock_fuzz(subtree_read LINKS znode)
 paddock_fuzz(sessions LINKS znode protocol/txn tests/fuzz/model_tree)
-paddock_fuzz(peers LINKS tests/siege)
+paddock_fuzz(peers LINKS tests/support/siege)
 paddock_fuzz(membership LINKS server/zab)
 paddock_fuzz(zoo_cfg LINKS server/config)
-paddock_fuzz(four_letter_words LINKS server/admin tests/views)
+paddock_fuzz(four_letter_words LINKS server/admin tests/support/views)
 paddock_fuzz(http_target LINKS server/http)
 paddock_fuzz(duration LINKS protocol/config)
 paddock_fuzz(url LINKS protocol/http server/http)

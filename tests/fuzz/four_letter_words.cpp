@@ -3,7 +3,7 @@
 
 #include "server/admin/cluster_reports.h"
 #include "tests/fuzz/fuzz_target.h"
-#include "tests/views/fake_server_view.h"
+#include "tests/support/views/fake_server_view.h"
 
 using namespace paddock;
 

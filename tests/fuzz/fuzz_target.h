@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "protocol/base/check.h"
-#include "tests/records/laws.h"
+#include "tests/support/records/laws.h"
 
 // Returns 0. `data` is whatever somebody may send us.
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);

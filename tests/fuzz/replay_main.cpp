@@ -8,7 +8,7 @@
 #include <iterator>
 #include <vector>
 
-#include "tests/records/generate.h"
+#include "tests/support/records/generate.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

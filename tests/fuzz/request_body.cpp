@@ -1,6 +1,6 @@
 // The first byte is the operation's number, the rest the body of its request.
 #include "tests/fuzz/fuzz_target.h"
-#include "tests/records/bodies.h"
+#include "tests/support/records/bodies.h"
 
 using namespace paddock;
 

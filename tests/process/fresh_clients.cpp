@@ -22,7 +22,7 @@
 #include "client/coroutine.h"
 #include "client/helpers.h"
 #include "protocol/base/random.h"
-#include "tests/registers/judge.h"
+#include "tests/support/registers/judge.h"
 
 namespace paddock {
 namespace {

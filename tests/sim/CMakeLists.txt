@@ -14,7 +14,7 @@ if(paddock_large_test_units)  # two units, so that two cores share the longest c
   set_target_properties(paddock_sim PROPERTIES UNITY_BUILD_BATCH_SIZE 45)
 endif()
 paddock_export_path(paddock_sim PUBLIC tests/sim)
-paddock_link(paddock_sim PUBLIC server/recovery server/store client/session tests/disks tests/registers tests/support/etcd
+paddock_link(paddock_sim PUBLIC server/recovery server/store client/session tests/support/disks tests/support/registers tests/support/etcd
   tests/support/replica fmt::fmt)
 
 add_executable(sim main.cpp)

@@ -18,7 +18,7 @@
 #include "server/store/directory/quarantine.h"
 #include "server/store/log/wal.h"
 #include "server/store/snapshot/staged_base.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "znode/state.h"
 
 namespace paddock::sim {

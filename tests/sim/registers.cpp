@@ -5,7 +5,7 @@
 
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
-#include "tests/registers/judge.h"
+#include "tests/support/registers/judge.h"
 #include "tests/sim/violation.h"
 
 namespace paddock::sim {

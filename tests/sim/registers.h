@@ -8,7 +8,7 @@
 #include <cstdint>
 
 #include "protocol/base/random.h"
-#include "tests/registers/history.h"
+#include "tests/support/registers/history.h"
 #include "tests/sim/client_history.h"
 #include "tests/sim/coverage.h"
 #include "tests/sim/workload.h"

@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "server/recovery/context.h"
-#include "tests/disks/faulty_env.h"
 #include "tests/sim/disk_image.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::sim {
 

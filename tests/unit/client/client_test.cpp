@@ -5,7 +5,7 @@
 #include "client/client_async.h"
 #include "fake_server.h"
 #include "protocol/client/multi.h"
-#include "tests/names/ipv6.h"
+#include "tests/support/names/ipv6.h"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

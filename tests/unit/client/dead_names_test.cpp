@@ -7,7 +7,7 @@
 #include "client/blocking_client.h"
 #include "client/client.h"
 #include "fake_server.h"
-#include "tests/names/names.h"
+#include "tests/support/names/names.h"
 
 namespace paddock::client {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "client/tls_server_name.h"
 #include "protocol/certs/context_keys.h"
-#include "tests/certs/certificates.h"
-#include "tests/certs/wildcard_cases.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/certs/certificates.h"
+#include "tests/support/certs/wildcard_cases.h"
+#include "tests/support/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::client;

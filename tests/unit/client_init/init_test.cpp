@@ -4,7 +4,7 @@
 #include <map>
 
 #include "client/program/init/apply.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::client::init {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <ctime>
 
-#include "tests/records/samples.h"
+#include "tests/support/records/samples.h"
 
 namespace paddock::client::tools {
 namespace {

@@ -10,7 +10,7 @@
 #include "client/program/tree/plan.h"
 #include "client/program/tree/snapshot.h"
 #include "protocol/base/random.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::client::shell {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "client/program/shell/trees/json_tree.h"
 #include "client/program/shell/trees/place.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::client::shell {
 namespace {

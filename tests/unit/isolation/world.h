@@ -15,7 +15,7 @@
 #include "requests.h"
 #include "server/history/segment_set.h"
 #include "server/history/timeline.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::isolation {
 

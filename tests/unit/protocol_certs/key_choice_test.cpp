@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/certs/certificates.h"
+#include "tests/support/certs/certificates.h"
 
 namespace paddock::certs {
 namespace {

@@ -5,8 +5,8 @@
 #include "protocol/certs/java_key_store.h"
 #include "protocol/certs/pkcs12_store.h"
 #include "protocol/certs/store_entries.h"
-#include "tests/certs/certificates.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/certs/certificates.h"
+#include "tests/support/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::certs;

@@ -2,9 +2,9 @@
 
 #include <catch2/catch.hpp>
 
-#include "tests/records/generate.h"
-#include "tests/records/laws.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/generate.h"
+#include "tests/support/records/laws.h"
+#include "tests/support/records/samples.h"
 
 using namespace paddock;
 using namespace paddock::client;

@@ -4,7 +4,7 @@
 
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/samples.h"
 
 using namespace paddock;
 using tests::from_hex;

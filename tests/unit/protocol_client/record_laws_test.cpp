@@ -3,8 +3,8 @@
 #include <catch2/catch.hpp>
 
 #include "protocol/client/past_records.h"
-#include "tests/records/generated_laws.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/generated_laws.h"
+#include "tests/support/records/samples.h"
 
 using namespace paddock;
 using namespace paddock::client;

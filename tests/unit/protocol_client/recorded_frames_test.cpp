@@ -5,9 +5,9 @@
 
 #include "protocol/client/multi.h"
 #include "protocol/jute/frame_splitter.h"
-#include "tests/records/bodies.h"
-#include "tests/records/laws.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/bodies.h"
+#include "tests/support/records/laws.h"
+#include "tests/support/records/samples.h"
 
 using namespace paddock;
 using namespace paddock::client;

@@ -4,7 +4,7 @@
 
 #include "protocol/client/opcode.h"
 #include "protocol/jute/codec.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/samples.h"
 
 using namespace paddock;
 using namespace paddock::client;

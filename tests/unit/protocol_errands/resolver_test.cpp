@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "protocol/errands/name_look_ups.h"
-#include "tests/names/names.h"
+#include "tests/support/names/names.h"
 
 namespace paddock::errands {
 namespace {

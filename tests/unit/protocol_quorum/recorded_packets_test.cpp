@@ -3,9 +3,9 @@
 #include <catch2/catch.hpp>
 
 #include "protocol/jute/codec.h"
-#include "tests/records/bodies.h"
-#include "tests/records/generated_laws.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/bodies.h"
+#include "tests/support/records/generated_laws.h"
+#include "tests/support/records/samples.h"
 
 using namespace paddock;
 using namespace paddock::quorum;

@@ -3,9 +3,9 @@
 #include <catch2/catch.hpp>
 
 #include "protocol/jute/codec.h"
-#include "tests/records/allocations.h"
-#include "tests/records/generate.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/allocations.h"
+#include "tests/support/records/generate.h"
+#include "tests/support/records/samples.h"
 
 using namespace paddock;
 using namespace paddock::quorum;

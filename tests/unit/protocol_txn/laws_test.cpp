@@ -2,8 +2,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "tests/records/generated_laws.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/generated_laws.h"
+#include "tests/support/records/samples.h"
 
 using namespace paddock;
 using namespace paddock::txn;

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "protocol/jute/codec.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/samples.h"
 
 using namespace paddock;
 using namespace paddock::txn;

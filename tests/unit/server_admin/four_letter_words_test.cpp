@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <ctime>
 
-#include "tests/views/fake_server_view.h"
+#include "tests/support/views/fake_server_view.h"
 
 using namespace paddock;
 using namespace paddock::admin;

@@ -5,7 +5,7 @@
 
 #include "server/admin/json_text.h"
 
-#include "tests/views/fake_server_view.h"
+#include "tests/support/views/fake_server_view.h"
 
 using namespace paddock;
 using namespace paddock::admin;

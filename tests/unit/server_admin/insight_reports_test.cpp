@@ -5,7 +5,7 @@
 #include "server/admin/cluster_reports.h"
 #include "server/admin/http_commands.h"
 
-#include "tests/views/fake_server_view.h"
+#include "tests/support/views/fake_server_view.h"
 
 using namespace paddock;
 using namespace paddock::admin;

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/views/fake_server_view.h"
+#include "tests/support/views/fake_server_view.h"
 
 namespace paddock::admin {
 namespace {

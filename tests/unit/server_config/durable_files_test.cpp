@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::durable_files {
 

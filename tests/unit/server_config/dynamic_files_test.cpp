@@ -6,7 +6,7 @@
 #include "protocol/config/text_file.h"
 #include "protocol/membership/membership_lines.h"
 #include "server/config/config.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::config;

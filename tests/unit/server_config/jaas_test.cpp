@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string>
 
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::config;

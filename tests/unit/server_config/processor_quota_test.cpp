@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::config {
 namespace {

@@ -3,8 +3,8 @@
 #include <catch2/catch.hpp>
 
 #include "protocol/base/random.h"
-#include "tests/disks/faulty_env.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/disks/faulty_env.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::history {
 namespace {

@@ -10,7 +10,7 @@
 #include "protocol/base/random.h"
 #include "server/history/hashes.h"
 #include "server/history/history_store.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "world.h"
 
 namespace paddock::history {

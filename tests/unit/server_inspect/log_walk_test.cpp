@@ -9,8 +9,8 @@
 #include "server/store/directory/base.h"
 #include "server/store/log/wal.h"
 #include "server/store/log/wal_segment.h"
-#include "tests/files/temporary_directory.h"
-#include "tests/records/samples.h"
+#include "tests/support/files/temporary_directory.h"
+#include "tests/support/records/samples.h"
 
 namespace paddock::inspect {
 namespace {

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "protocol/base/random.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::inspect {
 namespace {

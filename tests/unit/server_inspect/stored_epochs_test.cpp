@@ -5,7 +5,7 @@
 
 #include "server/inspect/overlay_env.h"
 #include "server/store/directory/epoch_file.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::inspect {
 namespace {

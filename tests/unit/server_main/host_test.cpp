@@ -5,7 +5,7 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 using namespace paddock;
 

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "server_fixture.h"
-#include "tests/names/ipv6.h"
-#include "tests/records/allocations.h"
+#include "tests/support/names/ipv6.h"
+#include "tests/support/records/allocations.h"
 
 #include <sys/resource.h>
 

@@ -5,7 +5,7 @@
 #include "links_fixture.h"
 #include "mesh_fixture.h"
 #include "protocol/http/fetch.h"
-#include "tests/names/names.h"
+#include "tests/support/names/names.h"
 
 namespace paddock::net {
 

@@ -9,7 +9,7 @@
 #include "loop.h"
 #include "protocol/errands/address_race.h"
 #include "protocol/errands/name_look_ups.h"
-#include "tests/names/names.h"
+#include "tests/support/names/names.h"
 
 namespace paddock::net {
 

@@ -8,8 +8,8 @@
 
 #include "loop.h"
 #include "server/net/peers/peer_security.h"
-#include "tests/certs/certificates.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/certs/certificates.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::net {
 

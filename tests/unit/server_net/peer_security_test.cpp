@@ -1,7 +1,7 @@
 #include "server/net/peers/peer_security.h"
 
 #include "peer_keys.h"
-#include "tests/certs/wildcard_cases.h"
+#include "tests/support/certs/wildcard_cases.h"
 
 namespace paddock::net {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "server/net/tls/subject_name.h"
-#include "tests/certs/certificates.h"
+#include "tests/support/certs/certificates.h"
 
 namespace paddock::net {
 namespace {

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "protocol/http/fetch.h"
-#include "tests/certs/certificates.h"
+#include "tests/support/certs/certificates.h"
 
 namespace paddock::net {
 

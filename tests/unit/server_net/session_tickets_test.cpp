@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "server/net/tls/subject_name.h"
-#include "tests/certs/certificates.h"
+#include "tests/support/certs/certificates.h"
 
 namespace paddock::net {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "tests/certs/certificates.h"
+#include "tests/support/certs/certificates.h"
 
 using namespace paddock::net;
 using namespace paddock::tests;

@@ -8,8 +8,8 @@
 #include "server/net/tls/tls_accept.h"
 #include "server/net/tls/tls_session.h"
 #include "server_fixture.h"
-#include "tests/certs/certificates.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/certs/certificates.h"
+#include "tests/support/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::net;

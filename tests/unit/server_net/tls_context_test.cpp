@@ -3,8 +3,8 @@
 #include <catch2/catch.hpp>
 
 #include "server/net/tls/certificate_ends.h"
-#include "tests/certs/certificates.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/certs/certificates.h"
+#include "tests/support/files/temporary_directory.h"
 
 using namespace paddock::net;
 using namespace paddock::tests;

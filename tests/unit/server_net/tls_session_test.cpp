@@ -10,8 +10,8 @@
 
 #include "server/net/detached_stream.h"
 #include "server/net/tls/tls_context.h"
-#include "tests/certs/certificates.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/certs/certificates.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::net {
 namespace {

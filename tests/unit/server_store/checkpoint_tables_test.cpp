@@ -12,8 +12,8 @@
 #include "crash_points.h"
 #include "server/store/checkpoint/checkpoint.h"
 #include "server/store/little_endian.h"
-#include "tests/disks/faulty_env.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/disks/faulty_env.h"
+#include "tests/support/files/temporary_directory.h"
 #include "tree_history.h"
 
 namespace paddock::store {

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 

@@ -5,7 +5,7 @@
 #include "crash_points.h"
 #include "store_driver.h"
 #include "server/store/store_opening.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "wal_history_script.h"
 
 namespace paddock::store {

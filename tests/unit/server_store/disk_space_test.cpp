@@ -10,7 +10,7 @@
 #include "server/store/checkpoint/table_set.h"
 #include "server/store/snapshot/snapshot_load.h"
 #include "store_driver.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

@@ -7,7 +7,7 @@
 #include "server/store/log/wal_renewal.h"
 #include "server/store/scrub/store_parts.h"
 #include "store_driver.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "wal_history_script.h"
 
 namespace paddock::store {

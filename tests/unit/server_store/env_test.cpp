@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::store {
 namespace {

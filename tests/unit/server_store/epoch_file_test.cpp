@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "crash_points.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "server/store/java/java_log.h"
 #include "server/store/store_opening.h"
-#include "tests/disks/faulty_env.h"
-#include "tests/records/samples.h"
+#include "tests/support/disks/faulty_env.h"
+#include "tests/support/records/samples.h"
 #include "znode/state.h"
 
 namespace paddock::store {

@@ -4,9 +4,9 @@
 
 #include "protocol/jute/codec.h"
 #include "protocol/txn/txn.h"
-#include "tests/records/allocations.h"
-#include "tests/records/generate.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/allocations.h"
+#include "tests/support/records/generate.h"
+#include "tests/support/records/samples.h"
 
 using namespace paddock;
 using store::read_java_log;

@@ -11,7 +11,7 @@
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/seeding.h"
 #include "store_driver.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "wal_history_script.h"
 
 namespace paddock::store {

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "server/store/directory/epoch_file.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::store {
 namespace {

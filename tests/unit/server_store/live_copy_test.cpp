@@ -18,7 +18,7 @@
 #include "server/store/log/wal_segment.h"
 #include "server/store/scrub/store_parts.h"
 #include "store_driver.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "store_driver.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "server/store/directory/quarantine.h"
 #include "server/store/store_opening.h"
-#include "tests/disks/faulty_env.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/disks/faulty_env.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::store {
 namespace {

@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "store_driver.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "znode/checkpoint/delta_codec.h"
 
 namespace paddock::store {

@@ -4,7 +4,7 @@
 
 #include "crash_points.h"
 #include "protocol/base/random.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "server/store/log/wal.h"
 #include "server/store/log/wal_segment.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

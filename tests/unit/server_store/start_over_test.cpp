@@ -4,7 +4,7 @@
 #include "protocol/txn/txn.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/store_opening.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

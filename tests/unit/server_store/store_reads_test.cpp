@@ -10,7 +10,7 @@
 #include "protocol/quorum/snapshot_stream.h"
 #include "server/store/store.h"
 #include "store_driver.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

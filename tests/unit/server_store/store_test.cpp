@@ -5,9 +5,9 @@
 
 #include "server/store/directory/epoch_file.h"
 #include "store_driver.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "wal_history_script.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock::store {
 namespace {

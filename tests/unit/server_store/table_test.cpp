@@ -6,7 +6,7 @@
 #include <random>
 
 #include "server/store/checkpoint/entry_order.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "wal_history_script.h"
 
 namespace paddock::store {

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
 #include "server/store/log/wal.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "wal_history_script.h"
 
 namespace paddock::store {

@@ -2,7 +2,7 @@
 
 #include "crash_points.h"
 #include "server/store/log/wal.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "wal_history_script.h"
 
 namespace paddock::store {

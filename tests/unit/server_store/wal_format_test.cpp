@@ -5,7 +5,7 @@
 #include "hex.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/log/wal.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

@@ -9,7 +9,7 @@
 #include "protocol/jute/codec.h"
 #include "protocol/txn/txn.h"
 #include "server/store/log/wal.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "server/store/log/wal_format.h"
 #include "server/store/log/wal_history.h"
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 #include "wal_history_script.h"
 
 namespace paddock::store {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "server/system/process.h"
-#include "tests/files/temporary_directory.h"
+#include "tests/support/files/temporary_directory.h"
 
 namespace paddock {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "election_world.h"
-#include "tests/records/samples.h"
+#include "tests/support/records/samples.h"
 
 namespace paddock::zab {
 namespace {

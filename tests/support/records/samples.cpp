@@ -1,4 +1,4 @@
-#include "tests/records/samples.h"
+#include "tests/support/records/samples.h"
 
 #include <fstream>
 #include <sstream>

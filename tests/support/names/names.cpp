@@ -1,4 +1,4 @@
-#include "tests/names/names.h"
+#include "tests/support/names/names.h"
 
 #include <dlfcn.h>
 #include <netdb.h>

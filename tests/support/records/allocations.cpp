@@ -1,4 +1,4 @@
-#include "tests/records/allocations.h"
+#include "tests/support/records/allocations.h"
 
 #include <algorithm>
 #include <cstdlib>

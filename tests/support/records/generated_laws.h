@@ -5,8 +5,8 @@
 #include <tuple>
 #include <typeinfo>
 
-#include "tests/records/generate.h"
-#include "tests/records/laws.h"
+#include "tests/support/records/generate.h"
+#include "tests/support/records/laws.h"
 
 namespace paddock::tests {
 

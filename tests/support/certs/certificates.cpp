@@ -1,4 +1,4 @@
-#include "tests/certs/certificates.h"
+#include "tests/support/certs/certificates.h"
 
 #include <openssl/ec.h>
 #include <openssl/pem.h>

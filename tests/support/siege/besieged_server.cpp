@@ -1,4 +1,4 @@
-#include "tests/siege/besieged_server.h"
+#include "tests/support/siege/besieged_server.h"
 
 #include <iterator>
 #include <utility>

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <string>
 
-#include "tests/registers/history.h"
+#include "tests/support/registers/history.h"
 
 namespace paddock::registers {
 

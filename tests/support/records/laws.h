@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "protocol/jute/codec.h"
-#include "tests/records/allocations.h"
+#include "tests/support/records/allocations.h"
 
 namespace paddock::tests {
 

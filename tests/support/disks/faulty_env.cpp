@@ -1,4 +1,4 @@
-#include "tests/disks/faulty_env.h"
+#include "tests/support/disks/faulty_env.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "tests/records/generate.h"
+#include "tests/support/records/generate.h"
 
 #include <limits>
 

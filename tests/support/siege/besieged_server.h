@@ -9,7 +9,7 @@
 
 #include "protocol/quorum/snapshot_stream.h"
 #include "tests/support/replica/test_replica.h"
-#include "tests/siege/byte_source.h"
+#include "tests/support/siege/byte_source.h"
 
 namespace paddock::siege {
 

@@ -1,4 +1,4 @@
-#include "tests/registers/judge.h"
+#include "tests/support/registers/judge.h"
 
 #include <fmt/format.h>
 
