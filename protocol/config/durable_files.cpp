@@ -46,9 +46,9 @@ Status commit(const std::string& temporary, const std::string& path) {
   return sync_path(directory.empty() ? "." : directory);
 }
 
-Status replace(const std::string& path, std::string_view bytes) {
+Status replace(const std::string& path, std::string_view bytes, const Options& options) {
   const std::string temporary = path + ".tmp";
-  const Status staged = stage(temporary, bytes);
+  const Status staged = stage(temporary, bytes, options);
   return staged ? commit(temporary, path) : staged;
 }
 

@@ -29,7 +29,7 @@ Status stage(const std::string& temporary, std::string_view bytes, const Options
 // Renames the staged file to `path`, and syncs their directory.
 Status commit(const std::string& temporary, const std::string& path);
 // Both steps, through PATH.tmp.
-Status replace(const std::string& path, std::string_view bytes);
+Status replace(const std::string& path, std::string_view bytes, const Options& options = {});
 
 // These also succeed on a file system that cannot sync such an object, as some network file systems cannot.
 bool sync(int descriptor);

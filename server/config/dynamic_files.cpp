@@ -60,9 +60,7 @@ std::string moved_secure_port(std::string_view static_text, ServerId self) {
 Status replace_like(const std::string& original, const std::string& path, std::string_view text) {
   struct stat status {};
   const mode_t mode = ::stat(original.c_str(), &status) == 0 ? 0600 | (status.st_mode & 0044) : 0600;
-  const std::string temporary = path + ".tmp";
-  const Status staged = durable_files::stage(temporary, text, {.mode = mode});
-  return staged ? durable_files::commit(temporary, path) : staged;
+  return durable_files::replace(path, text, {.mode = mode});
 }
 
 }  // namespace
