@@ -56,7 +56,7 @@ paddock_room(server/confinement LINKS protocol/base seccomp)
 
 paddock_room(server/net PCH paddock_pch_asio
   LINKS protocol/base protocol/certs protocol/errands protocol/http protocol/jute protocol/client protocol/quorum protocol/sasl
-  paddock_asio paddock_url)
+  protocol/reports/client_certificate paddock_asio paddock_url)
 target_link_libraries(server_net PRIVATE server_peer_identity server_system_overload_queue)
 
 paddock_room(server/http PCH paddock_pch_asio LINKS protocol/base server/net nghttp2 paddock_asio paddock_url)

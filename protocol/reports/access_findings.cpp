@@ -25,14 +25,14 @@ bool ignores_revocations(const ServerReport& report) {
   return report.ports.list.empty() || std::ranges::any_of(report.ports.list, has_tls);
 }
 
-std::string when_it_expires(const ServerReport::ClientCertificate& certificate) {
+std::string when_it_expires(const ServerReport::CertificateExpiry& certificate) {
   const int64_t seconds = certificate.seconds_left;
   return seconds < 0 ? "has expired" : "expires in " + duration_text(seconds * 1000);
 }
 
 }  // namespace
 
-std::string expiry_text(const ServerReport::ClientCertificate& certificate) {
+std::string expiry_text(const ServerReport::CertificateExpiry& certificate) {
   const std::string& subject = certificate.subject;
   return fmt::format("the certificate of {} {}", subject.empty() ? "a client" : subject,
                      when_it_expires(certificate));

@@ -59,6 +59,6 @@ std::string summary_of(const std::vector<ServerReport>& reports, const std::vect
 // "65 min", "7 days"
 std::string duration_text(int64_t ms);
 // "the certificate of CN=web expires in 2 days"
-std::string expiry_text(const ServerReport::ClientCertificate& certificate);
+std::string expiry_text(const ServerReport::CertificateExpiry& certificate);
 
 }  // namespace paddock::reports

@@ -26,7 +26,7 @@ struct ServerReport {
     int64_t seconds_left = 0;  // negative: it has expired
     std::string store;         // "ssl.keyStore"
   };
-  struct ClientCertificate {
+  struct CertificateExpiry {
     int64_t seconds_left = 0;  // negative: it has expired
     std::string subject{};     // not in the text, which anyone may read; empty: unknown
   };
@@ -158,7 +158,7 @@ struct ServerReport {
   std::vector<int64_t> observers;                // those of them that observe
   std::optional<Certificate> certificate;        // the one that expires first
   // The certificate that expires first among the ZooKeeper clients with a session.
-  std::optional<ClientCertificate> client_certificate;
+  std::optional<CertificateExpiry> client_certificate;
   PortsReport ports;
   std::optional<SharedSettings> settings;
   std::optional<History> history;

@@ -10,7 +10,7 @@ namespace paddock::admin {
 
 // Null without a certificate. The two interfaces have different names for the field with the expiry time,
 // which is in milliseconds since 1970.
-inline Json certificate_json(const std::optional<ServerView::Certificate>& certificate,
+inline Json certificate_json(const std::optional<reports::ClientCertificate>& certificate,
                              const char* expiry_field) {
   if (!certificate) return nullptr;
   return {{"subject", certificate->subject},

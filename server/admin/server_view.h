@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/reports/client_certificate.h"
 #include "protocol/reports/server_report.h"
 #include "server/admin/metrics.h"
 #include "server/insight/brakes.h"
@@ -44,18 +45,13 @@ enum class Permission : uint8_t {
 
 class ServerView {
  public:
-  struct Certificate {
-    std::string subject;
-    std::string issuer;
-    int64_t expires_ms = 0;  // wall clock
-  };
   struct Connection {
     std::string remote;  // "/127.0.0.1:51234"
     int interest = 1;
     bool secure = false;  // it speaks TLS
     zookeeper::ConnectionStatus status;
     int64_t ephemerals = 0;
-    std::optional<Certificate> certificate{};  // the client's
+    std::optional<reports::ClientCertificate> certificate{};  // the client's
   };
   struct Settings {       // conf
     std::string version;  // as `srvr` prints it

@@ -152,7 +152,7 @@ reports::ServerReport LocalServer::report() const {
   report.ports = ports_.report();
   report.settings = shared_settings(parts_.settings, net::loaded_certificates());
   if (const auto expiry = parts_.clients.first_certificate_expiry())
-    report.client_certificate = {*expiry - time.wall.ms / 1000, ""};
+    report.client_certificate = {*expiry / 1000 - time.wall.ms / 1000, ""};
   if (parts_.peers != nullptr) parts_.peers->describe_links(report.ports);
   report.scrub = scrub_.report(time.wall);
   if (const auto& certificates = report.ports.certificates; !certificates.empty())
@@ -247,8 +247,7 @@ std::vector<LocalServer::Connection> LocalServer::connections() const {
     connection.remote = std::move(info.remote);
     connection.interest = info.interest;
     connection.secure = info.secure;
-    if (const auto& shown = info.certificate)
-      connection.certificate = {shown->subject, shown->issuer, shown->not_after * 1000};
+    if (info.certificate) connection.certificate = *info.certificate;
     const auto known = by_id.find(info.id);
     if (known != by_id.end()) connection.status = std::move(known->second);
     if (info.id == word_connection_) connection.status.received = 1;  // the word itself

@@ -621,9 +621,9 @@ std::optional<int64_t> ClientServer::first_certificate_expiry() const {
   if (!impl_->options().tls) return std::nullopt;
   std::optional<int64_t> first;
   for (const auto& [id, connection] : impl_->connections_) {
-    const ClientCertificate* const shown = connection->certificate();
+    const reports::ClientCertificate* const shown = connection->certificate();
     if (shown != nullptr && connection->has_session())
-      first = std::min(first.value_or(shown->not_after), shown->not_after);
+      first = std::min(first.value_or(shown->expires_ms), shown->expires_ms);
   }
   return first;
 }

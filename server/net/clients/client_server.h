@@ -25,6 +25,7 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+#include "protocol/reports/client_certificate.h"
 #include "server/net/tls/tls_options.h"
 #include "server/net/wires/shared_parts.h"
 
@@ -134,19 +135,13 @@ class ClientHandler {
   virtual void on_batch_end() = 0;
 };
 
-struct ClientCertificate {
-  std::string subject;
-  std::string issuer;
-  int64_t not_after = 0;  // Unix time
-};
-
 struct ConnectionInfo {
   ConnectionId id;
   std::string remote;  // "/127.0.0.1:51234"
   int interest = 1;    // 1 read, 4 write, 5 both, 0 none
   size_t output_bytes = 0;
   bool secure = false;  // it speaks TLS
-  std::shared_ptr<const ClientCertificate> certificate{};  // null: the client has shown none
+  std::shared_ptr<const reports::ClientCertificate> certificate{};  // null: the client has shown none
 };
 
 // Since the start.
@@ -224,7 +219,7 @@ class ClientServer {
   // Looks again at connections whose handler throttled them, or awaited a service. Cheap if there are none.
   void resume_throttled();
   std::vector<ConnectionInfo> connections() const;
-  // The earliest ClientCertificate::not_after of the connections that have a session.
+  // The earliest ClientCertificate::expires_ms of the connections that have a session.
   std::optional<int64_t> first_certificate_expiry() const;
   size_t size() const;
   // Output that no socket has taken yet, of all connections. Until stop_accepting() it leaves out a few

@@ -120,9 +120,9 @@ void Connection::verified(Result<DetachedStream> stream) {
   owner_.handshake_done(*this, tls.is_resumed());
   phase_ = Phase::silent;
   if (const certs::CertificatePtr certificate = tls.peer_certificate()) {
-    certificate_ = std::make_shared<const ClientCertificate>(
-        ClientCertificate{subject_name(certificate.get()), issuer_name(certificate.get()),
-                          unix_time_of(X509_get0_notAfter(certificate.get()))});
+    certificate_ = std::make_shared<const reports::ClientCertificate>(
+        reports::ClientCertificate{subject_name(certificate.get()), issuer_name(certificate.get()),
+                                   unix_time_of(X509_get0_notAfter(certificate.get())) * 1000});
     owner_.handler().on_certificate(id_, certificate_->subject);
   }
   arm_read();

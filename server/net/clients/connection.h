@@ -173,7 +173,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   // Call it regularly while the connection is parked, because its client may send nothing more.
   void release_used_claim();
   ConnectionInfo info() const;
-  const ClientCertificate* certificate() const { return certificate_.get(); }
+  const reports::ClientCertificate* certificate() const { return certificate_.get(); }
 
  private:
   enum class Phase : uint8_t {
@@ -257,7 +257,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   const std::string address_;
   const std::string remote_;
   std::unique_ptr<HandshakeHandle> handshake_;  // while negotiating
-  std::shared_ptr<const ClientCertificate> certificate_;
+  std::shared_ptr<const reports::ClientCertificate> certificate_;
 };
 
 }  // namespace paddock::net

@@ -72,7 +72,7 @@ Result<SessionUsers> fetch_session_users(const Shell& shell, const HostPort& ser
   return request_session_users(shell, server, Json::object());
 }
 
-std::optional<SessionUser::Certificate> fetch_first_to_expire(const Shell& shell, const HostPort& server) {
+std::optional<reports::ClientCertificate> fetch_first_to_expire(const Shell& shell, const HostPort& server) {
   const auto users = request_session_users(shell, server, {{"first_to_expire", "true"}});
   if (!users || users->empty()) return std::nullopt;
   return users->begin()->second.certificate;

@@ -12,17 +12,13 @@
 
 #include "client/program/shell/shell.h"
 #include "protocol/base/result.h"
+#include "protocol/reports/client_certificate.h"
 
 namespace paddock::client::shell {
 
 struct SessionUser {
-  struct Certificate {
-    std::string subject;
-    std::string issuer;
-    int64_t expires_ms = 0;  // since 1970
-  };
   std::string user;  // "x509:CN=web"; empty: anonymous
-  std::optional<Certificate> certificate;
+  std::optional<reports::ClientCertificate> certificate;
   std::string address{};  // "10.0.0.7:51234"; empty from an older server
 };
 
@@ -31,7 +27,7 @@ Result<std::map<int64_t, SessionUser>> fetch_session_users(const Shell& shell, c
 
 // The client certificate that expires first, apart from that of this call. Nothing if the server has none or
 // does not name it.
-std::optional<SessionUser::Certificate> fetch_first_to_expire(const Shell& shell, const HostPort& server);
+std::optional<reports::ClientCertificate> fetch_first_to_expire(const Shell& shell, const HostPort& server);
 
 // The address of the client whose watches take the most memory. Empty if the server does not name it.
 // Requires: the server reports reports::ServerReport::Watches, because an older one would list all clients.
