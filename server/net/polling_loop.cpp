@@ -60,11 +60,11 @@ void PollingChance::lost_slice(Clock::time_point now) {
 }
 
 void run_polling(boost::asio::io_context& io, std::chrono::microseconds moment) {
+  if (moment.count() == 0) io.run();
   PollingChance chance;
   while (!io.stopped()) {
-    if (io.poll() > 0) continue;
-    if (moment.count() > 0 && try_polling(io, moment, chance)) continue;
-    io.run_one();
+    io.poll();  // it returns after an epoll_wait that has found nothing
+    if (!try_polling(io, moment, chance)) io.run_one();
   }
 }
 

@@ -284,7 +284,9 @@ void LearnerLinks::Impl::connect(LinkId link, const std::vector<PeerAddress>& ad
                              [=, this](const error_code& error, tcp::socket socket) {
                                dials_.erase(link);
                                if (error) return down(link, reason_of(error));
-                               Stream stream(std::move(socket));
+                               // After a connect, Asio keeps EPOLLOUT, which would wake the loop after every
+                               // read. A new registration drops it.
+                               Stream stream(io_, Stream(std::move(socket)).detach());
                                const bool secures = options_.security && options_.security->options().dials;
                                if (secures)
                                  return secure_dialled(link, std::move(stream), addresses, is_shared);
