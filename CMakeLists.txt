@@ -29,6 +29,7 @@ option(PADDOCK_TESTS "Build the tests; needs Catch2" ON)
 option(PADDOCK_WERROR "Treat compiler warnings as errors, as CI does" OFF)
 option(PADDOCK_FUZZ "Build the libFuzzer targets too (clang, with PADDOCK_SANITIZE)" OFF)
 include(PaddockToolchain)   # language level, warnings, sanitizers, ccache
+include(PaddockProfile)     # profile-guided optimization
 include(PaddockRoom)        # paddock_room(): one target per room, arrows enforced
 include(PaddockPage)        # paddock_page(): files of a web page, in a room's library
 include(PaddockTest)        # paddock_test(): one Catch2 program per room
@@ -68,6 +69,7 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND CMAKE_CXX_COMPILER_ID STRE
     --param=inline-unit-growth=100 --param=early-inlining-insns=14)
 endif()
 include(PaddockQuickBuild)
+paddock_finish_profile()
 if(PADDOCK_TESTS AND (BUILD_TESTING OR NOT DEFINED BUILD_TESTING))
   add_subdirectory(tests)
 endif()

@@ -6,7 +6,7 @@
 # Every unit instantiates the same templates of Asio, JSON, fmt and the standard library, which takes longer than its own code.
 # A sanitizer also instruments each copy.
 get_property(modules GLOBAL PROPERTY PADDOCK_COMPILED_ROOMS)
-if(PADDOCK_QUICK_BUILD OR PADDOCK_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Coverage")
+if(PADDOCK_QUICK_BUILD OR PADDOCK_SANITIZE OR PADDOCK_PGO_PASS OR CMAKE_BUILD_TYPE STREQUAL "Coverage")
   set_target_properties(${modules} server_main PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 endif()
 if(NOT PADDOCK_QUICK_BUILD)

@@ -357,5 +357,60 @@ class Package(ScriptCase):
             self.assertIn(message, done.stdout)
 
 
+class ProfileGuidedBuild(ScriptCase):
+    """scripts/package and scripts/pgo/build, with a compiler and a training that only note their calls."""
+
+    def setUp(self):
+        super().setUp()
+        for name in ("package", "pgo/build", "pgo/train.py", "pgo/write_profile.cpp"):
+            self.write(Path("scripts", name), (TOP / "scripts" / name).read_text()).chmod(0o755)
+        self.write("CMakePresets.json", "")
+        self.write("build/package/CPackConfig.cmake", "")
+        self.write("build/package/CMakeCache.txt", "PADDOCK_CAN_TRAIN:INTERNAL=ON\n")
+        for name in ("cpack", "etcdctl", "openssl"):
+            self.program(name, "true")
+        self.program("cmake", "cat sources")
+        self.write("sources", "first")
+        self.script("install-dependencies", "true")
+        self.script("python", "echo training >>calls; mkdir -p build/pgo/server_zab.dir; echo 1 >build/pgo/server_zab.dir/unit.gcda")
+        self.script("build", """
+            echo "$* ${PADDOCK_CMAKE_OPTIONS:-}" | xargs >>calls; mkdir -p build/$1/bin; cd build/$1/bin
+            make() { printf '#!/bin/sh\\necho %s\\n' "$2" >$1; chmod +x $1; }
+            make paddock shell; [[ $3 == without_server ]] || { make paddockd "$1${PADDOCK_CMAKE_OPTIONS:-}"; ln -sf paddockd etcd; }""")
+
+    def script(self, name, text):
+        self.write(Path("scripts", name), f"#!/bin/bash\n{text}\n").chmod(0o755)
+
+    def package(self, code=0, **variables):
+        calls = self.write("calls", "")
+        done = self.run_script(self.root / "scripts/package", "deb", PADDOCK_SITE="OFF", **variables)
+        self.assertEqual(done.returncode, code, done.stdout)
+        return calls.read_text().splitlines(), done.stdout
+
+    def packaged_server(self):
+        return self.run_script(self.root / "build/package/bin/paddockd").stdout.strip()
+
+    def test_the_server_of_the_second_pass_is_packaged_and_trained_again_only_after_a_change(self):
+        passes = ["pgo --target paddockd -DPADDOCK_PGO_PASS=generate", "training", "pgo --target paddockd -DPADDOCK_PGO_PASS=use"]
+        for sources, expected in (("first", passes), ("first", []), ("second", passes)):
+            self.write("sources", sources)
+            self.assertEqual(self.package()[0], ["package --target without_server", *expected])
+            self.assertEqual(self.packaged_server(), "pgo -DPADDOCK_PGO_PASS=use")
+
+    def test_a_training_without_a_profile_fails_and_names_the_way_out(self):
+        self.package()  # its profile must not count
+        self.write("sources", "second")
+        for training, message in (("true", "has produced no profile"), ("false", "has failed")):
+            self.script("python", training)
+            self.assertRegex(self.package(code=1)[1], f"{message}.*PADDOCK_PGO=OFF")
+        self.package(PADDOCK_PGO="OFF")
+        self.assertEqual(self.packaged_server(), "package")
+
+    def test_a_cross_build_does_not_train(self):
+        self.write("build/package/CMakeCache.txt", "")
+        self.assertIn("without a profile", self.package()[1])
+        self.assertEqual(self.packaged_server(), "package")
+
+
 if __name__ == "__main__":
     unittest.main()

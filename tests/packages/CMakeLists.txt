@@ -32,7 +32,10 @@ endforeach()
 paddock_directory_test(packages_released_service "${CMAKE_SOURCE_DIR}/tests/manual/archive_service.py" "${package_build}/bin/paddockd"
   --packages "${CMAKE_SOURCE_DIR}/build/packages" --commit ${PADDOCK_PREVIOUS_RELEASE})
 paddock_needs_commit(${PADDOCK_PREVIOUS_RELEASE} packages_released_service)
-list(APPEND names packages_released_service)
+# Profile-guided optimization makes the packaged server differ from the one that CI tests.
+paddock_directory_test(packages_released_linearizable "${CMAKE_SOURCE_DIR}/tests/process/fresh_reads.py" "${package_build}/bin/paddockd"
+  --clients $<TARGET_FILE:fresh_clients> Fresh)
+list(APPEND names packages_released_service packages_released_linearizable)
 set_tests_properties(${names} PROPERTIES TIMEOUT 1800 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1740)
 paddock_needs_packages(${names})
 paddock_packages_test(packages_kubernetes "${packages}/kubernetes.py" $<TARGET_FILE:paddockd> Pods)
