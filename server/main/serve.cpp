@@ -4,7 +4,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <atomic>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
@@ -265,6 +267,9 @@ struct Run {
   Host* host = nullptr;  // there is one before the first completion is worked off
   std::function<void(Completion)> complete{};
   bool is_stopping = false;
+  // Set once the loop runs. Other threads may then read `watched` and `locations`.
+  std::atomic<bool> watches_directories = false;
+  std::vector<std::string> watched{};
 
   // open_store() sets these. The replica takes `state` and `recovered`.
   std::unique_ptr<znode::State> state{};
@@ -278,6 +283,29 @@ struct Run {
 
 std::vector<std::string> data_directories(const Settings& settings) {
   return {settings.replica.data_dir, settings.replica.log_dir};
+}
+
+// Any thread. Empty if there is none.
+std::string changed_directory(const Run& run) {
+  return run.watches_directories ? first_changed(run.watched, run.locations) : "";
+}
+
+void leave_changed_directory(Run& run, const std::string& directory) {
+  logging::warn("directory_changed",
+                {{"directory", directory},
+                 {"consequence",
+                  "a mount or a rename has hidden the files that this server has open, so it restarts"}});
+  run.store->abandon();
+  run.origin.has_changed_directory = !run.is_stopping;
+  run.io.stop();
+}
+
+// Any thread. A busy store meets a mount before the watch does. An exit would forget that the data in the
+// other directory may be older than this member's acknowledgements.
+void store_failed(Run& run, const Fault& fault) {
+  const std::string directory = fault.error_number == EIO ? "" : changed_directory(run);
+  if (directory.empty()) disk_failed(fault, run.audit);
+  boost::asio::post(run.io, [&run, directory] { leave_changed_directory(run, directory); });
 }
 
 // What this process has acknowledged lies in hidden files. Data in the directories that replace them may be
@@ -302,7 +330,7 @@ void open_store(Run& run) {
   events.persisted = run.complete;
   events.history_fetched = run.complete;
   events.snapshot_piece = run.complete;
-  events.failed = [audit](const Fault& fault) { disk_failed(fault, audit); };
+  events.failed = [&run](const Fault& fault) { store_failed(run, fault); };
   const Instant began = now().monotonic;
   expect_memory(stored_tree_bytes(settings.store.data_dir));
   store::StoreOptions store_options = settings.store;
@@ -412,11 +440,10 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   RecoveryWatch recovery_watch(io, origin.command_line, settings, replica);
   std::optional<DirectoryWatch> directory_watch;
   if (settings.quorum) {
-    directory_watch.emplace(io, data_directories(settings), run.locations, [&run] {
-      run.store->abandon();
-      run.origin.has_changed_directory = !run.is_stopping;
-      run.io.stop();
-    });
+    run.watched = data_directories(settings);
+    run.watches_directories = true;
+    directory_watch.emplace(io, run.watched, run.locations,
+                            [&run](const std::string& directory) { leave_changed_directory(run, directory); });
     if (started && !directory_watch->is_watching()) started = make_fault("cannot start a thread; raise the limit on tasks");
   }
   // Not before: until here a signal ends the process at once, whatever the start waits for.
@@ -460,6 +487,8 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
     announce_once_serving(announcement, replica, dev_announcement(settings, loop.client_port(), loop.admin_port()));
   net::run_polling(io, std::chrono::microseconds(settings.idle_poll_us));
 
+  // A stop that follows a mount at once must not close the store in the other directory.
+  if (run.is_stopping && !changed_directory(run).empty()) run.store->abandon();
   recovery_watch.close();
   const bool starts_again = recovery_watch.accepted() || origin.starts_again();
   if (replica.engine().status().log_summary().promises == zab::LogSummary::Promises::kept)

@@ -113,6 +113,29 @@ class MountedOver(LeftoverCase):
         ensemble.start(1)
         self.assert_all_hold(ensemble, {"first", "acknowledged"})
 
+    def test_a_member_that_needs_a_new_segment_right_after_the_mount_reports_no_disk_failure(self):
+        ensemble = self.start(3, has_log_dir=True)
+        leader = ensemble[ensemble.wait_leader()]
+        for member in ensemble:
+            if member is leader:
+                continue
+            self.mount(member.directory / "volume", member.settings["dataLogDir"])
+            self.fill_segments(leader)
+            self.await_restart(member)
+            ensemble.wait_serving()
+        self.assert_all_hold(ensemble, {"first"})
+
+    def test_a_stop_right_after_the_mount_does_not_close_the_store_in_the_volume(self):
+        ensemble = self.start(3, has_log_dir=True)
+        self.fill_segments(ensemble[1])
+        for member in ensemble:
+            self.mount(member.directory / "volume", member.settings["dataLogDir"])
+            member.process.terminate()
+        for member in ensemble:
+            self.assertEqual(member.wait(60), 0, member.log_tail())
+            self.unmount(member.settings["dataLogDir"])
+        self.assert_all_hold(ensemble.start(), {"first"})
+
 
 class Sandbox(cases.ServerCase):
     def test_a_service_is_told_how_to_make_its_directories_writable(self):

@@ -6,21 +6,11 @@
 #include <thread>
 
 #include "protocol/errands/stray_thread.h"
-#include "server/logging/logger.h"
 
 namespace paddock {
 namespace {
 
 constexpr auto kDirectoryCheckInterval = std::chrono::seconds(1);
-
-// Empty if there is none.
-std::string first_changed(const std::vector<std::string>& paths, const DirectoryLocations& opened) {
-  for (const auto& [path, location] : locate_directories(paths)) {
-    const auto before = opened.find(path);
-    if (before == opened.end() || before->second != location) return path;
-  }
-  return "";
-}
 
 }  // namespace
 
@@ -33,17 +23,19 @@ DirectoryLocations locate_directories(const std::vector<std::string>& paths) {
   return locations;
 }
 
+std::string first_changed(const std::vector<std::string>& paths, const DirectoryLocations& opened) {
+  for (const auto& [path, location] : locate_directories(paths)) {
+    const auto before = opened.find(path);
+    if (before == opened.end() || before->second != location) return path;
+  }
+  return "";
+}
+
 DirectoryWatch::DirectoryWatch(boost::asio::io_context& io, std::vector<std::string> paths,
-                               DirectoryLocations opened, std::function<void()> on_change)
+                               DirectoryLocations opened, std::function<void(const std::string&)> on_change)
     : inbox_(io.get_executor()) {
   const auto changed = std::make_shared<std::string>();
-  auto report = inbox_.expect([changed, on_change = std::move(on_change)] {
-    logging::warn("directory_changed",
-                  {{"directory", *changed},
-                   {"consequence",
-                    "a mount or a rename has hidden the files that this server has open, so it restarts"}});
-    on_change();
-  });
+  auto report = inbox_.expect([changed, on_change = std::move(on_change)] { on_change(*changed); });
   is_watching_ = errands::start_stray_thread([changed, report = std::move(report), is_closed = is_closed_,
                                               paths = std::move(paths), opened = std::move(opened)] {
     while (changed->empty()) {

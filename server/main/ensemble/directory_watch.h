@@ -28,12 +28,15 @@ using DirectoryLocations = std::map<std::string, std::pair<dev_t, ino_t>>;
 // It blocks while a disk hangs.
 DirectoryLocations locate_directories(const std::vector<std::string>& paths);
 
+// The first of `paths` that no longer leads to its place in `opened`, or empty. A path that `opened` lacks
+// has changed as soon as it exists. It blocks while a disk hangs.
+std::string first_changed(const std::vector<std::string>& paths, const DirectoryLocations& opened);
+
 class DirectoryWatch {
  public:
-  // Logs the first of `paths` that no longer leads to its place in `opened`, and calls `on_change` once.
-  // A path that `opened` lacks has changed as soon as it exists.
+  // Calls `on_change` once, with the result of first_changed().
   DirectoryWatch(boost::asio::io_context& io, std::vector<std::string> paths, DirectoryLocations opened,
-                 std::function<void()> on_change);
+                 std::function<void(const std::string&)> on_change);
   ~DirectoryWatch() { *is_closed_ = true; }
   DirectoryWatch(const DirectoryWatch&) = delete;
   DirectoryWatch& operator=(const DirectoryWatch&) = delete;
