@@ -83,7 +83,9 @@ def conf_of(programs):
 
 
 class Host:
+    has_booted = False  # whether any host has
     has_probed = False  # whether systemd has worked on this machine
+    obstacle = None  # why it cannot
 
     def __init__(self, name, number, disk):
         self.name, self.number, self.disk, self.link = name, number, disk, f"port{number}"
@@ -95,6 +97,8 @@ class Host:
 
     def power_on(self):
         """With systemd, the enabled services start."""
+        if Host.obstacle:
+            raise unittest.SkipTest(Host.obstacle)
         layers = REGISTRY / self.name
         variables = {"NAME": self.name, "DISK": self.disk, "LAYERS": layers, "STAND_INS": STAND_INS, "PATH": "/usr/sbin:/usr/bin:/sbin:/bin",
                      "IS_NEW": "false" if layers.exists() else "true"}
@@ -111,6 +115,7 @@ class Host:
                                        env=variables, bufsize=0)
         with self.holder.stdout as output:
             self.expect(output.readline() == b"booted\n", "its mounts fail")
+        Host.has_booted = True
         (layers / "pid").write_text(f"{self.holder.pid}\n")
         ip(f"link add {self.link} type veth peer name eth0 address 02:00:00:00:00:{self.number:02x} netns {self.holder.pid}",
            f"link set {self.link} master switch up")
@@ -123,7 +128,7 @@ class Host:
 
     def wait_for_systemd(self):
         deadline = time.monotonic() + systemd_host.TIMEOUT_S
-        while not self.succeeds("systemctl start basic.target systemd-journald"):
+        while not self.succeeds(f"timeout {systemd_host.TIMEOUT_S} systemctl start basic.target systemd-journald"):
             self.expect(self.holder.poll() is None and time.monotonic() < deadline, "systemd exits or does not respond")
             time.sleep(0.05)
         if not Host.has_probed:
@@ -132,8 +137,9 @@ class Host:
 
     def expect(self, is_met, problem):
         """Only the first boot can show a limit of the machine."""
-        if not is_met and self.has_systemd and not Host.has_probed:
-            raise unittest.SkipTest(f"systemd cannot boot a host here: {problem}")
+        if not is_met and not (Host.has_probed if self.has_systemd else Host.has_booted):
+            Host.obstacle = f"{'systemd' if self.has_systemd else 'this machine'} cannot boot a host: {problem}"
+            raise unittest.SkipTest(Host.obstacle)
         assert is_met, f"{self.name} does not boot: {problem}"
 
     def power_off(self):

@@ -66,8 +66,8 @@ exec unshare --cgroup sh -ec 'mount -t cgroup2 none /sys/fs/cgroup; exec "$@" </
 SANDBOX_PROBE = """printf '%s\\n' [Service] Type=oneshot 'ExecStart=/bin/echo probe' User=nobody StateDirectory=probe ProtectSystem=full \\
   ProtectHome=read-only {Private{Devices,Tmp},Protect{Clock,ControlGroups,Kernel{Logs,Modules,Tunables}},RestrictNamespaces}=yes \\
   >/run/systemd/system/probe.service
-systemctl start probe
-journalctl --sync
+timeout 60 systemctl start probe
+timeout 60 journalctl --sync
 journalctl -o cat -u probe | grep -x probe"""
 
 
