@@ -10,6 +10,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -448,6 +449,7 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   }
   // Not before: until here a signal ends the process at once, whatever the start waits for.
   boost::asio::signal_set signals(io, SIGTERM, SIGINT);
+  record_stop_signals();
   signals.async_wait([&](const boost::system::error_code& error, int) {
     if (error) return;
     run.is_stopping = true;
@@ -498,6 +500,8 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
     signals.clear();
     hangups.clear();
     prepare_process();
+    // The loop may have stopped before it delivered the signal.
+    if (const int signal = last_stop_signal(); signal != 0 && !run.is_stopping) std::raise(signal);
   }
   loop.finish();
   if (history) history->stop();  // before the checkpoint, which waits for it

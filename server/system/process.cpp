@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -78,7 +79,29 @@ void grow_descriptor_table() {
   if (highest >= 0) close(highest);
 }
 
+std::atomic<void (*)(int)> wrapped_stop_handler = nullptr;
+std::atomic<int> recorded_stop_signal = 0;
+
+void record_stop_signal(int signal) {
+  recorded_stop_signal = signal;
+  wrapped_stop_handler.load()(signal);
+}
+
 }  // namespace
+
+void record_stop_signals() {
+  for (const int signal : {SIGTERM, SIGINT}) {
+    struct sigaction action {};
+    sigaction(signal, nullptr, &action);
+    wrapped_stop_handler = action.sa_handler;
+    action.sa_handler = record_stop_signal;
+    sigaction(signal, &action, nullptr);
+  }
+}
+
+int last_stop_signal() {
+  return recorded_stop_signal;
+}
 
 bool at_terminal() {
   return isatty(STDIN_FILENO) == 1;

@@ -14,6 +14,11 @@ bool at_terminal();
 // As many file descriptors as the system allows, memory pools that suit few threads, no death by SIGPIPE, and
 // an end at once by SIGTERM and SIGINT, until somebody handles them otherwise.
 void prepare_process();
+// Wraps the current handlers of SIGTERM and SIGINT, so that last_stop_signal() also knows of a signal that an
+// event loop has queued and never delivered. Requires: both signals have the same handler function.
+void record_stop_signals();
+// 0 if there was none.
+int last_stop_signal();
 // A start is about to fill so many bytes. In large pages that takes a tenth less time.
 void expect_memory(int64_t bytes);
 // Gives memory that recovery has used up and freed back to the system.

@@ -7,8 +7,10 @@ It runs in namespaces of its own, so it needs no rights.
 """
 import os
 import shutil
+import signal
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -34,6 +36,10 @@ class MountedOver(LeftoverCase):
 
     def await_restart(self, member):
         member.wait_logged("(?s)event=directory_changed .*event=listening ", 60)
+
+    def await_stop(self, member):
+        # If the member has noticed the mount first, the signal ends its restart.
+        self.assertIn(member.wait(60), (0, -signal.SIGTERM), member.log_tail())
 
     def await_advice(self, ensemble, advice):
         servers = ",".join(f"{host}:{port}" for host, port in ensemble.addresses)
@@ -127,14 +133,26 @@ class MountedOver(LeftoverCase):
 
     def test_a_stop_right_after_the_mount_does_not_close_the_store_in_the_volume(self):
         ensemble = self.start(3, has_log_dir=True)
-        self.fill_segments(ensemble[1])
+        member = ensemble[2]
+        self.fill_segments(member)
+        self.mount(member.directory / "volume", member.settings["dataLogDir"])
+        member.process.terminate()
+        self.await_stop(member)
+        self.unmount(member.settings["dataLogDir"])
+        ensemble.start(2)
+        self.assert_all_hold(ensemble, {"first"})
+
+    def test_a_stop_that_coincides_with_the_restart_is_not_lost(self):
+        ensemble = self.start(3, has_log_dir=True)
         for member in ensemble:
+            member.pause()
             self.mount(member.directory / "volume", member.settings["dataLogDir"])
             member.process.terminate()
+        time.sleep(1.1)  # the next check of the directories is then due together with the signal
         for member in ensemble:
-            self.assertEqual(member.wait(60), 0, member.log_tail())
-            self.unmount(member.settings["dataLogDir"])
-        self.assert_all_hold(ensemble.start(), {"first"})
+            member.resume()
+        for member in ensemble:
+            self.await_stop(member)
 
 
 class Sandbox(cases.ServerCase):
