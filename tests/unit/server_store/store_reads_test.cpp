@@ -163,6 +163,7 @@ struct SlowTables {
     env.on_read([this](const std::string& path) {
       if (!is_slow || !path.ends_with(".ldb") || !is_read_thread()) return;
       ++reads;
+      is_held.wait(true);
       std::this_thread::sleep_for(std::chrono::milliseconds(60));
     });
     expect_open(driver);
@@ -175,13 +176,21 @@ struct SlowTables {
     ::pthread_getname_np(::pthread_self(), name.data(), name.size());
     return std::string_view(name.data()) == "paddock-read";
   }
-  void begin_slowly(const SnapshotRead& read) {
+  // Closes the image during its first turn, and returns when the read thread has seen that.
+  void give_up_on(const SnapshotRead& read) {
+    is_held = true;
     is_slow = true;
     driver.store().read_snapshot(read);
     while (reads == 0) std::this_thread::yield();
+    driver.store().read_snapshot({.id = read.id, .close = true});
+    is_slow = false;  // the read that is held outlasts the turn
+    is_held = false;
+    is_held.notify_all();
+    REQUIRE(driver.read_history({.id = 9, .after = Zxid{2999}, .last = Zxid{3000}}));
   }
 
   std::atomic<bool> is_slow = false;
+  std::atomic<bool> is_held = false;
   std::atomic<int> reads = 0;
   FaultyEnv env;
   StoreDriver driver{env, read_options()};
@@ -189,10 +198,7 @@ struct SlowTables {
 
 TEST_CASE("the first pass of an image does not keep other readers waiting") {
   SlowTables slow;
-  slow.begin_slowly({.id = 1});
-  CHECK(slow.driver.read_history({.id = 2, .after = Zxid{2999}, .last = Zxid{3000}}));
-  slow.is_slow = false;
-  slow.driver.store().read_snapshot({.id = 1, .close = true});
+  slow.give_up_on({.id = 1});  // a pass without turns would deliver its piece before the close
   check_is_stream_of(read_whole(slow.driver, 3), 3000);
 }
 
@@ -212,10 +218,7 @@ TEST_CASE("an image that has begun gives single bytes while its next piece is sl
 TEST_CASE("the next learner gets the image that one has given up on, and a backup does not") {
   SlowTables slow;
   StoreDriver& driver = slow.driver;
-  slow.begin_slowly({.id = 1, .is_for_learner = true});
-  driver.store().read_snapshot({.id = 1, .close = true});
-  REQUIRE(driver.read_history({.id = 9, .after = Zxid{2999}, .last = Zxid{3000}}));  // it follows the close
-  slow.is_slow = false;
+  slow.give_up_on({.id = 1, .is_for_learner = true});
   for (const int64_t last : {3040, 3080, 3120}) run_until_checkpoint_reaches(driver, last);
   check_is_stream_of(read_whole(driver, 2), 3120);
 
