@@ -32,13 +32,18 @@ def run(*command: Word, stdin: str = "") -> str:
 
 
 @contextlib.contextmanager
-def in_background(*command: Word) -> Iterator[None]:
+def in_background(*command: Word) -> Iterator[subprocess.Popen[bytes]]:
     with subprocess.Popen([str(word) for word in command], env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                           stderr=subprocess.DEVNULL) as process:
         try:
-            yield
+            yield process
         finally:
             process.kill()
+
+
+def require_running(process: subprocess.Popen[bytes]) -> None:
+    if process.poll() is not None:
+        sys.exit(f"{process.args!r} has exited early with {process.returncode}")
 
 
 def reserve_port(reservations: contextlib.ExitStack) -> int:
@@ -128,8 +133,9 @@ class Training:
         for server in self.servers:
             address = server.address("secure" if is_secure else "client")
             self.bench("--ops write --keys 100 --connections 1 --inflight 1", addresses=address, is_secure=is_secure)
-        with in_background(self.shell, "-s", self.addresses(), "watch", "-r", "/"):
+        with in_background(self.shell, "-s", self.addresses(), "watch", "/") as watch:
             self.bench("--ops create --inflight 4", is_secure=is_secure, seconds=0.5)
+            require_running(watch)
         for options in ("--ops write", "--ops read", "--ops mixed --connections 200 --inflight 1",
                         "--ops clickhouse --keys 1000 --connections 5", "--ops lock"):
             self.bench(options, is_secure=is_secure)
@@ -144,7 +150,7 @@ class Training:
 
     def send_etcd_requests(self) -> None:
         etcdctl = ("etcdctl", "--command-timeout=60s", "--dial-timeout=60s", f"--endpoints={self.addresses('etcd')}")
-        with in_background(*etcdctl, "watch", "--prefix", ""):
+        with in_background(*etcdctl, "watch", "--prefix", "") as watch:
             for number in range(10):
                 lease = run(*etcdctl, "lease", "grant", 600).split()[1]
                 run(*etcdctl, "put", f"--lease={lease}", f"/leased/{number}", "value")
@@ -154,6 +160,7 @@ class Training:
                 run(*etcdctl, "txn", stdin=f'mod("/leased/{number}") > "0"\n\n{puts}\n\n')
                 run(*etcdctl, "get", "--prefix", "/keys/")
                 run(*etcdctl, "lease", "revoke", lease)
+            require_running(watch)  # the compaction below may cancel it
             # Ten thousand concurrent puts, and then a range delete and a compaction.
             run(*etcdctl, "check", "datascale", "--auto-compact")
 
