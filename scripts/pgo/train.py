@@ -6,6 +6,7 @@ removed after a success.
 import contextlib
 import os
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -193,6 +194,9 @@ def main() -> None:
     shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True)
     began = time.monotonic()
+    for number in (signal.SIGHUP, signal.SIGTERM):  # by default they skip the cleanup, and a server survives SIGHUP
+        if signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, lambda received, _: sys.exit(128 + received))
     with contextlib.ExitStack() as cleanup:
         Training(program, shell, directory, cleanup).run()
     shutil.rmtree(directory)
