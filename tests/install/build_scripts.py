@@ -406,6 +406,14 @@ class ProfileGuidedBuild(ScriptCase):
         self.package(PADDOCK_PGO="OFF")
         self.assertEqual(self.packaged_server(), "package")
 
+    def test_the_server_gets_the_compiler_of_the_shell_and_no_ccache(self):
+        self.write("build/package/CMakeCache.txt", "CMAKE_CXX_COMPILER:FILEPATH=/usr/bin/g++-13\nPADDOCK_CAN_TRAIN:INTERNAL=ON\n")
+        earlier = self.write("build/pgo/CMakeCache.txt", "CMAKE_CXX_COMPILER:FILEPATH=/usr/bin/c++\n")
+        with open(self.root / "scripts/build", "a") as script:
+            script.write('[[ $1 != pgo ]] || echo "compiler: $CXX, CCACHE_DISABLE=$CCACHE_DISABLE"\n')
+        self.assertEqual(self.package(CXX="clang++")[1].count("compiler: /usr/bin/g++-13, CCACHE_DISABLE=1"), 2)
+        self.assertFalse(earlier.exists())
+
     def test_a_cross_build_does_not_train(self):
         self.write("build/package/CMakeCache.txt", "")
         self.assertIn("without a profile", self.package()[1])
