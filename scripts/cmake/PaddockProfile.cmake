@@ -17,7 +17,7 @@ elseif(PADDOCK_PGO_PASS STREQUAL "use")
   # The linker generates the code, so it needs the compiler's flags too, such as those for hardening.
   get_directory_property(compile_options COMPILE_OPTIONS)
   list(FILTER compile_options INCLUDE REGEX "^(-f|--param)")
-  add_link_options(${compile_options})
+  add_link_options(${compile_options} -Wno-stringop-overflow)  # g++ 12 sees impossible lengths in inlined std::string code
   set(CMAKE_AR "${CMAKE_CXX_COMPILER_AR}")
   set(CMAKE_RANLIB "${CMAKE_CXX_COMPILER_RANLIB}")
   set(CMAKE_CXX_COMPILER_LAUNCHER "")  # each training gives other counts, so ccache would never hit

@@ -4,6 +4,7 @@ It needs openssl and etcdctl, but no root. The servers listen on free ports of t
 removed after a success.
 """
 import contextlib
+import http.client
 import os
 import shutil
 import signal
@@ -16,7 +17,7 @@ from pathlib import Path
 
 HOST = "127.0.0.1"
 TIMEOUT_S = 300
-PORT_NAMES = ("client", "secure", "quorum", "election", "admin", "etcd")
+PORT_NAMES = ("client", "secure", "quorum", "election", "admin", "etcd", "discovery")
 # A user's profile, endpoints or proxy must not lead the load to another server.
 ENVIRONMENT = {"PATH": os.environ["PATH"], "PADDOCK_PROFILE": "none", "ETCDCTL_API": "3"}
 ENVIRONMENT |= {name: os.environ[name] for name in ("LD_LIBRARY_PATH",) if name in os.environ}
@@ -77,6 +78,7 @@ class Server:
             "clientPort": self.ports["client"], "clientPortAddress": HOST,
             "secureClientPort": self.ports["secure"], "secureClientPortAddress": HOST,
             "admin.serverPort": self.ports["admin"], "admin.serverAddress": HOST, "paddock.etcd.port": self.ports["etcd"],
+            "paddock.discovery.httpPort": self.ports["discovery"],
             "ssl.keyStore.location": keys / "key.pem", "ssl.trustStore.location": keys / "certificate.pem",
             "ssl.quorum.keyStore.location": keys / "key.pem", "ssl.quorum.trustStore.location": keys / "certificate.pem",
             **{f"server.{each.number}": f"{each.address('quorum')}:{each.ports['election']}" for each in servers}, **settings}
@@ -165,10 +167,19 @@ class Training:
             # Ten thousand concurrent puts, and then a range delete and a compaction.
             run(*etcdctl, "check", "datascale", "--auto-compact")
 
+    def look_up_services(self) -> None:
+        record = """create -p /services/web/{0} '{{"name":"web","id":"{0}","address":"192.0.2.{0}","port":80,"serviceType":"STATIC"}}'\n"""
+        run(self.shell, "-s", self.addresses(), "--stop", stdin="".join(map(record.format, range(1, 100))))
+        with contextlib.closing(http.client.HTTPConnection(self.servers[0].address("discovery"), timeout=TIMEOUT_S)) as connection:
+            for path in ("/v1/health/service/web?passing", "/v1/catalog/service/web", "/v1/catalog/services") * 100:
+                connection.request("GET", path)
+                if b"web" not in (body := connection.getresponse().read()):
+                    sys.exit(f"{path} has returned {body!r}")
+
     def catch_up(self) -> None:
         """From the leader's memory, from its log, and by a snapshot."""
         late, others = self.servers[0], ",".join(server.address() for server in self.servers[1:])
-        for nodes, is_wiped in ((10, False), (50_000, False), (0, True)):
+        for nodes, is_wiped in ((10, False), (300_000, False), (0, True)):
             late.stop()
             self.bench(f"--ops write --keys 10 --nodes {nodes} --keep --root /kept-{nodes}", addresses=others, seconds=0)
             if is_wiped:
@@ -180,6 +191,7 @@ class Training:
         self.send_zookeeper_requests(is_secure=False)
         self.send_shell_commands()
         self.send_etcd_requests()
+        self.look_up_services()
         self.catch_up()
         self.stop()
         self.start(self.servers, {"sslQuorum": "true", "paddock.ioThreads": 2, "paddock.followerCommit": "true"})
