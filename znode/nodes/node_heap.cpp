@@ -59,6 +59,8 @@ struct NodeHeap::Block {
   Kind kind = end;
   bool is_first : 1 = false;  // of its span
   bool follows_unused : 1 = false;
+  // Otherwise a new header reads this byte to keep the other bits, and a fresh page faults twice.
+  uint8_t padding : 6 = 0;
 };
 
 // Its blocks follow it, and then a header of the kind `end`.
