@@ -1,4 +1,4 @@
-// What a server must know of an operation before it executes it: one row for each opcode. Dispatch, limits,
+// This table describes each opcode in one row, which a server needs before it executes. Dispatch, limits,
 // metrics and logs read it. It is not installed; kind_of() and name_of() give other projects two columns.
 #pragma once
 
@@ -14,7 +14,7 @@
 
 namespace paddock::client {
 
-// What the body of a request begins with.
+// The first field of a request's body.
 enum class OpStart : uint8_t { path, other };
 
 enum class OpEffect : uint8_t {

@@ -64,11 +64,11 @@ struct Config {
   const zab::Member& self() const { return unlisted_self ? *unlisted_self : membership.members.at(ServerId{server_id}); }
   bool has_member_changes() const;
 
-  // What the operator has set.
+  // The configured value, if there is one.
   std::optional<std::string> property(KeyName key) const;
   // The declared default that applies to this configuration. Empty if the key has none.
   std::string default_of(KeyName key) const;
-  // What the operator has set, or else the default.
+  // The configured value, or else the default.
   std::string text(KeyName key) const { return property(key).value_or(default_of(key)); }
   // Decimal, or hex behind 0x as Java's Integer.getInteger takes it. A value outside of the declared range is
   // a fault too.

@@ -29,7 +29,7 @@ namespace paddock {
 
 class MemoryGuard {
  public:
-  // What they refer to must outlive the guard.
+  // The objects in `parts` and `ports` must outlive the guard.
   MemoryGuard(ServerParts parts, std::vector<PortMemory*> ports);
 
   // See MemoryGauge::set_configured_limit(). It applies from the next batch.

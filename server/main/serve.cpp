@@ -309,7 +309,7 @@ void store_failed(Run& run, const Fault& fault) {
   boost::asio::post(run.io, [&run, directory] { leave_changed_directory(run, directory); });
 }
 
-// What this process has acknowledged lies in hidden files. Data in the directories that replace them may be
+// A mount has hidden the files with this process's acknowledgements. Data in the new directories may be
 // older, so it counts as a copy. If they are empty on every voter, no empty cluster may start.
 Status distrust_other_directories(Run& run) {
   if (run.origin.acknowledged_in.empty() || run.origin.acknowledged_in == run.locations) return ok_status();

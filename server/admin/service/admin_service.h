@@ -24,7 +24,7 @@ namespace paddock {
 
 class SnapshotRestore;
 
-// What the ports of the front ends use of the admin service, and what they add to it before it starts.
+// The ports of the front ends use the admin service through these hooks, and extend it before it starts.
 struct AdminHooks {
   const ServerParts& parts;
   const admin::ServerView& view;
