@@ -4,7 +4,7 @@ if(PADDOCK_WHEEL)  # set by client/python/pyproject.toml
   include(scripts/cmake/PaddockWheel.cmake)
   paddock_wheel_require_compiler()
 endif()
-project(paddock VERSION 0.7.0 LANGUAGES CXX)
+project(paddock VERSION 0.8.0 LANGUAGES CXX)
 
 if(POLICY CMP0167)
   cmake_policy(SET CMP0167 NEW)  # find Boost by its own package configuration
