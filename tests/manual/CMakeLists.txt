@@ -61,15 +61,6 @@ if(TARGET paddockd AND TARGET paddock AND NOT PADDOCK_SANITIZE)
   paddock_directory_test(manual_omissions_cas ${installer} Omissions.test_each_command_of_new_ca)
   set_tests_properties(manual_installer manual_omissions_password manual_omissions_cas PROPERTIES LABELS packages)
 
-  # Until manual_systemd has shown that CI can boot systemd, CI's other tests get stand_ins/systemctl. No other place decides this.
-  get_directory_property(names TESTS)
-  foreach(name IN LISTS names)
-    paddock_stage_of(${name} stage)
-    if(stage STREQUAL "long")
-      set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT PADDOCK_TEST_IMITATE_SYSTEMD=1)
-    endif()
-  endforeach()
-
   set(service "${CMAKE_CURRENT_SOURCE_DIR}/service.py" $<TARGET_FILE:paddockd>)
   paddock_directory_test(manual_systemd ${service} Units OneHost)
   paddock_directory_test(manual_reboots ${service} Reboots)

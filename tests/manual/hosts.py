@@ -18,8 +18,6 @@ from manual import systemd_host
 from manual.pages import TOP
 
 STAND_INS = Path(__file__).resolve().with_name("stand_ins")
-# tests/manual/CMakeLists.txt selects the tests that get stand_ins/systemctl instead of systemd.
-IMITATES_SYSTEMD = "PADDOCK_TEST_IMITATE_SYSTEMD" in os.environ
 REGISTRY = Path("/run/hosts")
 TIMEOUT_S = 300
 HAS_IPV6 = Path("/proc/net/if_inet6").exists()
@@ -91,7 +89,7 @@ class Host:
         self.name, self.number, self.disk, self.link = name, number, disk, f"port{number}"
         self.home = disk / "var/lib/home"  # where its commands start
         self.addresses = [f"10.9.0.{number}", *[f"fd00:9::{number}"] * HAS_IPV6]
-        self.has_systemd = number > 1 and not IMITATES_SYSTEMD
+        self.has_systemd = number > 1
         self.holder = self.group = None
         self.is_connected = False
 
@@ -109,8 +107,6 @@ class Host:
             variables["CGROUP"] = self.group.path
             namespaces += ["--ipc", "--kill-child"]
             script = BOOT + systemd_host.START
-        elif IMITATES_SYSTEMD:
-            script = BOOT + 'cp --remove-destination "$STAND_INS/systemctl" /usr/bin/' + IDLE
         self.holder = subprocess.Popen(["unshare", *namespaces, "bash", "-ec", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                        env=variables, bufsize=0)
         with self.holder.stdout as output:
@@ -190,8 +186,6 @@ class Host:
         self.run("systemctl kill --signal=KILL paddockd; systemctl stop paddockd")
 
     def log(self):
-        if IMITATES_SYSTEMD:
-            return (self.disk / "var/log/paddockd.service.log").read_text()
         return subprocess.check_output(self.command("journalctl --sync; journalctl -qo cat -u paddockd"), text=True, timeout=TIMEOUT_S)
 
 

@@ -20,7 +20,7 @@ from harness import cases, missing
 from harness.etcd import fetch
 from harness.java import SHORT_RUN
 from manual.catalog import Job
-from manual.hosts import IMITATES_SYSTEMD, isolate
+from manual.hosts import isolate
 from manual.pages import TOP, blocks
 from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S, EnsembleCase
 from manual.transcripts import first_missing_line, steps
@@ -31,15 +31,6 @@ PLAIN_SERVERS = "zk1:2181,zk2:2181,zk3:2181"
 SURVIVORS = "zk1:2281,zk3:2281"
 JAAS = "/etc/zookeeper/conf/jaas.conf"
 SUPER_HASH = base64.b64encode(hashlib.sha1(b"super:SECRET").digest()).decode()
-
-# For the stand-in: the command of the init script in Debian's package zookeeperd.
-ZOOKEEPER_UNIT = f"""User=zookeeper
-StateDirectory=zookeeper
-StateDirectoryMode=0750
-EnvironmentFile=/etc/zookeeper/conf/environment
-ExecStart=$JAVA -cp $CLASSPATH -Xmx256m {" ".join(SHORT_RUN)} \
--Dzookeeper.log.dir=$ZOO_LOG_DIR -Dzookeeper.root.logger=$ZOO_LOG4J_PROP $ZOOMAIN $ZOOCFG
-"""
 
 
 class ShownOutput(unittest.TestCase):
@@ -397,9 +388,6 @@ class Migration(JobCase):
         self.check_after_job(backup_host="zk4")
 
     def install_init_script(self, host):
-        if IMITATES_SYSTEMD:
-            host.run("cat >/etc/systemd/system/zookeeper.service", typed=ZOOKEEPER_UNIT)
-            return
         # Java's management agent crashes on a machine with cgroup v1, of which the host shows nothing.
         host.run(f"""cp {shlex.quote(str(cases.options.zookeeperd))}/etc/init.d/zookeeper /etc/init.d/
             echo 'JAVA_OPTS="-XX:-UseContainerSupport -Xmx256m {" ".join(SHORT_RUN)}"' >/etc/default/zookeeper
@@ -456,7 +444,7 @@ if __name__ == "__main__":
         cases.options.prometheus_path = f"{fetch('prometheus', '2.34.0')}:{fetch('promtool', '2')}"
     if is_selected(Upgrade):
         cases.options.previous = fetch("paddock", cases.options.commit)
-    if is_selected(Migration) and not IMITATES_SYSTEMD:
+    if is_selected(Migration):
         cases.options.zookeeperd = fetch("zookeeperd", "3.8.0")
     isolate()
     cases.run()
