@@ -3,10 +3,12 @@
 
   followed.py SERVER --shell PADDOCK [--directory DIR] [test names]
 """
+import bisect
 import itertools
 import json
 import os
 import random
+import re
 import signal
 import subprocess
 import sys
@@ -137,9 +139,13 @@ class Followed(ServerCase):
                       PATIENCE_S)
         said = follower.end()
         self.assertIn("are unavailable: the history of this server begins then", said)
-        versions = follower.versions()[KEYS[0]]
-        gaps = [after for before, after in itertools.pairwise(versions) if after != before + 1]
-        self.assertEqual(len(gaps), said.count("are unavailable"))
+        # The history may drop its oldest file while the stream moves to it, so several gaps can precede one change.
+        gap_ends = [int(zxid, 16) for zxid in re.findall(r"are unavailable: .*, after zxid (0x[0-9a-f]+)", said)]
+        self.assertEqual(gap_ends, sorted(set(gap_ends)))
+        zxids = [int(change["zxid"], 16) for change in follower.changes]
+        versions = [0, *follower.versions()[KEYS[0]]]
+        jumps = {index for index, (before, after) in enumerate(itertools.pairwise(versions)) if after != before + 1}
+        self.assertEqual({bisect.bisect(zxids, end) for end in gap_ends}, jumps, said)
 
 
 if __name__ == "__main__":
