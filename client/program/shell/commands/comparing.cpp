@@ -15,8 +15,9 @@ namespace {
 
 constexpr FlagSpec kVersionsFlag{"--versions", "", "also compare the versions and sequence counters"};
 
-ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place, const tree::Take& take,
-                   std::vector<std::string>* unread = nullptr) {
+// `side` is "left" or "right". Both trees usually have the same path, so that alone cannot identify one.
+ExitCode read_tree(Shell& shell, const Arguments& arguments, std::string_view side, const Place& place,
+                   const tree::Take& take, std::vector<std::string>* unread = nullptr) {
   Endpoint end(shell, place);
   if (const ExitCode code = end.open(); code != ExitCode::ok) return code;
   if (arguments.has(kVersionsFlag.name) && place.kind != Place::Kind::snapshot &&
@@ -25,7 +26,10 @@ ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place,
       return shell.wrong_usage("diff: --versions needs two servers, because files have no versions");
     if (const ExitCode code = end.probe_counters(); code != ExitCode::ok) return code;
   }
-  return report_error(shell, end.source({.acls = arguments.has("-a"), .unread = unread})(take));
+  const tree::Error error = end.source({.acls = arguments.has("-a"), .unread = unread})(take);
+  if (error && error->err == ErrorCode::no_node)
+    return shell.refuse(error->err, error->path, fmt::format("on the {} side", side));
+  return report_error(shell, error);
 }
 
 ExitCode read_past(Shell& shell, const Arguments& arguments, const Place& place, const tree::Take& take) {
@@ -33,7 +37,7 @@ ExitCode read_past(Shell& shell, const Arguments& arguments, const Place& place,
     chosen.when = arguments.text(kAtFlag.name);
     if (chosen.when.empty() || !place.when.empty())
       return shell.wrong_usage("diff: select the backup with either --at WHEN or @WHEN");
-    return read_tree(shell, arguments, chosen, take);
+    return read_tree(shell, arguments, "left", chosen, take);
   }
   if (place.kind != Place::Kind::here) return shell.wrong_usage("--at: LEFT must be a node of this server");
   tree::Nodes nodes;
@@ -146,14 +150,14 @@ ExitCode diff(Shell& shell, const Arguments& arguments) {
     return tree::Error();
   };
   ExitCode code = is_past ? read_past(shell, arguments, *left, add_left)
-                          : read_tree(shell, arguments, *left, add_left, &unread);
+                          : read_tree(shell, arguments, "left", *left, add_left, &unread);
   if (code != ExitCode::ok) return code;
   const tree::Source other = [&](const tree::Take& take) {
     const tree::Take add_right = [&](tree::Node&& node) {
       if (aspects.acls && node.state != tree::State::omitted) gaps.add_right(node, nodes);
       return take(std::move(node));
     };
-    return reported(read_tree(shell, arguments, *right, add_right, &unread));
+    return reported(read_tree(shell, arguments, "right", *right, add_right, &unread));
   };
   const tree::Error error = tree::compare(nodes, other, aspects, [&](const tree::Step& step) {
     if (std::ranges::any_of(unread, [&](const std::string& top) { return is_at_or_below(step.path(), top); }))
