@@ -474,6 +474,33 @@ class Backups(ServerCase):
         code, _, err = self.paddock("--ca", keys.ca, "--any-host", "backup", self.folder, "--admin", f"https://localhost:{self.port}")
         self.assertEqual(code, 0, err)
 
+    def test_a_diff_names_the_side_that_lacks_the_subtree(self):
+        self.start()
+        self.create("/mail")
+        self.taken()
+        server, saved = ("-s", f"127.0.0.1:{self.server.port}"), f"backup:{self.folder}:/mail"
+        self.assertEqual(self.paddock(*server, "delete", "/mail")[0], 0)
+        for trees, side in ((saved, "/mail"), "right"), (("/mail", saved), "left"):
+            code, out, err = self.paddock(*server, "diff", *trees)
+            self.assertEqual((code, out), (1, ""))
+            self.assertIn(f"Node does not exist: /mail (on the {side} side)", err)
+        self.assertEqual(self.paddock(*server, "restore", "--from", self.folder, "--subtree", "/mail", "--yes")[0], 0)
+        self.assertEqual(self.paddock(*server, "diff", saved, "/mail")[:2], (0, ""))
+
+    def test_backups_that_the_user_may_not_read_are_not_called_missing(self):
+        self.start()
+        self.taken()
+        without_capabilities = ["setpriv", "--bounding-set=-all"] * (os.geteuid() == 0)
+        listing = [*without_capabilities, cases.options.shell, "backup", "--list", self.folder]
+        self.folder.chmod(0)
+        try:
+            done = subprocess.run(listing, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        finally:
+            self.folder.chmod(0o700)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("cannot read the backups: Permission denied. Run this as their owner or as root", done.stderr)
+        self.assertIn("holds no backups", self.paddock("backup", "--list", self.directory / "other")[2])
+
     def test_what_goes_wrong_has_an_exit_code(self):
         self.start()
         code, out, err = self.paddock("backup", self.folder, "--admin", f"127.0.0.1:{free_port()}")

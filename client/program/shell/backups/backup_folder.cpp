@@ -39,7 +39,8 @@ Fault with_owner_advice(const Fault& fault, const std::string& path, const std::
   struct stat top {};
   const bool is_roots = ::lstat(path.c_str(), &file) == 0 && file.st_uid == 0 && ::geteuid() != 0;
   if (!is_roots || ::stat(folder.c_str(), &top) != 0 || top.st_uid != ::geteuid()) return fault;
-  return make_fault("{}. It belongs to root. As root, run: chown -R {}:{} {}", fault.message, top.st_uid, top.st_gid, folder);
+  return make_fault("{}. It belongs to root. As root, run: chown -R {}:{} {}", fault.message, top.st_uid,
+                    top.st_gid, folder);
 }
 
 int64_t milliseconds_of(const timespec& time) {
@@ -48,7 +49,8 @@ int64_t milliseconds_of(const timespec& time) {
 
 class Descriptor {
  public:
-  Descriptor(const std::string& path, int flags) : number_(owned_files::open(path, flags | O_CLOEXEC, 0600)) {}
+  Descriptor(const std::string& path, int flags)
+      : number_(owned_files::open(path, flags | O_CLOEXEC, 0600)) {}
   ~Descriptor() {
     if (number_ >= 0) ::close(number_);
   }
@@ -113,6 +115,9 @@ Result<std::vector<std::string>> BackupFolder::files() const {
     }
     names.push_back(std::move(name));
   }
+  if (error == std::errc::permission_denied)
+    return make_fault("{}: cannot read the backups: {}. Run this as their owner or as root", path_,
+                      error.message());
   if (error) return make_fault("{}: holds no backups: {}", path_, error.message());
   std::sort(names.begin(), names.end());
   return names;
