@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <string_view>
 
@@ -14,10 +15,18 @@ using Kind = FileSystem::Kind;
 // A server has some dozens of its own: LevelDB's tables, logs, links to its peers.
 constexpr int64_t kFewDescriptors = 4096;
 
+// ZooKeeper's sample configuration, and that of Debian's package, have dataDir=/tmp/zookeeper.
+bool is_in_tmp(std::string_view directory) {
+  return (std::filesystem::path(directory) / "").lexically_normal().native().starts_with("/tmp/");
+}
+
 std::string advice_on(Kind kind, std::string_view key, std::string_view directory) {
   switch (kind) {
     case Kind::lasting:
-      return {};
+      if (!is_in_tmp(directory)) return {};
+      return fmt::format(
+          "{}: {} is in /tmp, which most systems empty when they restart: move the data to another directory",
+          key, directory);
     case Kind::memory:
       return fmt::format("{}: {} is in memory: its data is lost when the machine restarts", key, directory);
     case Kind::container:

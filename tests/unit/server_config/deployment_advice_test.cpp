@@ -63,6 +63,16 @@ TEST_CASE("directories that do not last are named") {
   CHECK(only_advice("", machine).starts_with("dataLogDir: /l is on another machine"));
 }
 
+TEST_CASE("a directory in /tmp is named, also on a disk") {
+  for (const std::string directory : {"/tmp", "/tmp/zookeeper", "//tmp/./zookeeper/"}) {
+    CHECK(only_advice("dataDir=" + directory).starts_with("dataDir: /"));
+    CHECK_THAT(only_advice("dataLogDir=" + directory),
+               Catch::Contains("is in /tmp, which most systems empty"));
+  }
+  for (const std::string directory : {"/tmpdata", "/srv/tmp/zookeeper", "/tmp/../srv"})
+    CHECK(advice_for("dataDir=" + directory).empty());
+}
+
 TEST_CASE("one disk for log and checkpoints, and few descriptors, are named") {
   Machine machine = kGood;
   machine.log.device = machine.data.device;
