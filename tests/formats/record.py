@@ -164,7 +164,8 @@ def record_compressed_table(deployment):
     """Overwrites a tree of 5 MB twice, so that a delta replaces data and is compressed."""
     value = b"compressed" * 10_000
     with deployment:
-        (server,) = deployment.start("compressed")
+        # By default, a busy server would collect all of these writes in one delta.
+        (server,) = deployment.start("compressed", {"paddock.checkpoint.tailBytes": 16 << 20})
         with super_user(server) as client:
             for number in [*range(50)] * 3:
                 client.ensure_path(f"/{number}")
