@@ -501,6 +501,23 @@ class Backups(ServerCase):
         self.assertIn("cannot read the backups: Permission denied. Run this as their owner or as root", done.stderr)
         self.assertIn("holds no backups", self.paddock("backup", "--list", self.directory / "other")[2])
 
+    def test_the_backups_of_another_user_are_not_called_damaged(self):
+        if os.geteuid() != 0:
+            self.skipTest("only root can give the backups to another user")
+        self.start()
+        self.taken()
+        subprocess.run(["chown", "-R", "61234", self.folder], check=True)
+        for directory in self.folder, self.folder / "backups":
+            directory.chmod(0o755)
+        server = ("-s", f"127.0.0.1:{self.server.port}")
+        for words in ("backup", "--check", self.folder), (*server, "diff", f"backup:{self.folder}:/", "/"):
+            done = subprocess.run(["setpriv", "--bounding-set=-all", cases.options.shell, *words],
+                                  capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("cannot read the backups: Permission denied. Run this as their owner or as root", done.stderr)
+            self.assertNotRegex(done.stdout + done.stderr, "damaged|cannot be restored")
+        self.assertEqual(self.paddock("backup", "--check", self.folder)[0], 0)
+
     def test_what_goes_wrong_has_an_exit_code(self):
         self.start()
         code, out, err = self.paddock("backup", self.folder, "--admin", f"127.0.0.1:{free_port()}")

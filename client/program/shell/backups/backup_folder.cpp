@@ -33,6 +33,11 @@ Fault file_fault(const std::string& path) {
   return make_fault("{}: {}", path, owned_files::error_text(errno));
 }
 
+bool is_own(const std::string& path) {
+  struct stat status {};
+  return ::stat(path.c_str(), &status) == 0 && status.st_uid == ::geteuid();
+}
+
 // A copy by root, or a restore by root with release 0.4.0, leaves such files.
 Fault with_owner_advice(const Fault& fault, const std::string& path, const std::string& folder) {
   struct stat file {};
@@ -115,6 +120,12 @@ Result<std::vector<std::string>> BackupFolder::files() const {
     }
     names.push_back(std::move(name));
   }
+  // Another user's intact backups must not be reported as damaged. The owner gets advice for each file.
+  const auto is_denied = [this](const std::string& name) {
+    return ::access((path_ + kBackups + "/" + name).c_str(), R_OK) != 0 && errno == EACCES;
+  };
+  if (!error && !names.empty() && !is_own(path_) && std::ranges::all_of(names, is_denied))
+    error = std::make_error_code(std::errc::permission_denied);
   if (error == std::errc::permission_denied)
     return make_fault("{}: cannot read the backups: {}. Run this as their owner or as root", path_,
                       error.message());
