@@ -29,7 +29,7 @@ for directory in /etc /usr/bin /usr/local/bin; do
 done
 if $IS_NEW; then
   rm -rf /etc/{paddock,hosts,nsswitch.conf,systemd} /usr/bin/{paddock,paddockd,apt,scp,ssh}
-  mkdir -p "$DISK"/var/{lib/home,lib/systemd,log} /etc/systemd/system
+  mkdir -p "$DISK"/var/{lib/home,log} /etc/systemd/system
   cp "$STAND_INS"/{apt,scp,ssh} /usr/bin/
   ln -s "$LAYERS/hosts" /etc/hosts
   printf '%s: files\\n' hosts passwd group shadow >/etc/nsswitch.conf
@@ -43,7 +43,7 @@ hostname "$NAME"
 """
 IDLE = """
 echo booted
-cat >/dev/null  # until the host is destroyed; meanwhile bash reaps the servers that have exited
+cat >/dev/null  # until the host is destroyed
 exit
 """
 
