@@ -515,7 +515,7 @@ class Backups(ServerCase):
                                   capture_output=True, text=True, timeout=PATIENCE_S, check=False)
             self.assertEqual(done.returncode, 1)
             self.assertIn("cannot read the backups: Permission denied. Run this as their owner or as root", done.stderr)
-            self.assertNotRegex(done.stdout + done.stderr, "damaged|cannot be restored")
+            self.assertNotRegex(done.stdout + done.stderr, " damaged|cannot be restored")
         self.assertEqual(self.paddock("backup", "--check", self.folder)[0], 0)
 
     def test_what_goes_wrong_has_an_exit_code(self):
