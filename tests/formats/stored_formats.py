@@ -6,6 +6,7 @@
 import functools
 import json
 import os
+import shutil
 from pathlib import Path
 
 from deployment import (
@@ -47,8 +48,11 @@ def for_each_sample(feature=None):
                 directory.mkdir()
                 run("tar", "--extract", "--file", archive, "-C", directory)
                 programs = Path(cases.options.server).resolve().parent
-                with case.subTest(directory.name), Deployment(programs, directory, expected["features"]) as deployment:
-                    test(case, deployment, expected)
+                with case.subTest(directory.name):
+                    with Deployment(programs, directory, expected["features"]) as deployment:
+                        test(case, deployment, expected)
+                    # A copy has up to 350 MB of preallocated logs, so only that of a failure is kept.
+                    shutil.rmtree(directory)
         return run_all
     return decorate
 
