@@ -352,6 +352,17 @@ class Migration(JobCase):
         self.start_zookeeper()
         self.do(self.migrate, self.remove_zookeeper)
 
+    def test_data_in_debians_default_directory_is_moved_and_imported(self):
+        self.start_zookeeper(data_directory="/tmp/zookeeper")
+        advice = re.search(r"(?s)run `(mv /tmp/zookeeper.+?)` after\s+`(.+?)`, and set `(dataDir=.+?)`", MIGRATING.read_text())
+        move, stop, setting = advice.groups()
+        self.migrate(lambda transcript: transcript.replace(
+            f"$ {stop}\n", f"$ {stop}\n$ {move}\n$ sed -i 's|^dataDir=.*|{setting}|' /etc/zookeeper/conf/zoo.cfg\n"))
+        for name in FIRST:
+            self.assertIn("event=data_taken_over", self.hosts[name].log())
+        self.do(self.remove_zookeeper)
+        self.assert_version_after_a_reboot("-paddock-")
+
     def test_the_servers_return_to_zookeeper_and_migrate_again(self):
         self.start_zookeeper()
         self.migrate()
@@ -393,34 +404,35 @@ class Migration(JobCase):
             echo 'JAVA_OPTS="-XX:-UseContainerSupport -Xmx256m {" ".join(SHORT_RUN)}"' >/etc/default/zookeeper
             update-rc.d zookeeper defaults; systemctl daemon-reload""")
 
-    def start_zookeeper(self, writers_servers=PLAIN_SERVERS):
+    def start_zookeeper(self, writers_servers=PLAIN_SERVERS, data_directory="/var/lib/zookeeper"):
         missing.require("/usr/share/zookeeper/bin/zkServer.sh", "java", "ps")
         # ZooKeeper 3.8.0 does not reliably form an ensemble from names that resolve to 127.0.1.1, even with quorumListenOnAllIPs.
         members = "".join(f"server.{n}={self.hosts[name].addresses[0]}:2888:3888\n" for n, name in enumerate(FIRST, 1))
         for number, name in enumerate(FIRST, 1):
             self.install_init_script(self.hosts[name])
             self.hosts[name].run(f"""cd /etc/zookeeper/conf
-                sed -i 's|^dataDir=.*|dataDir=/var/lib/zookeeper|' zoo.cfg; cat >>zoo.cfg; echo {number} >myid
-                install -d -o zookeeper -g zookeeper /var/{{lib,log}}/zookeeper; ln -s $PWD/myid /var/lib/zookeeper/
+                sed -i 's|^dataDir=.*|dataDir={data_directory}|' zoo.cfg; cat >>zoo.cfg; echo {number} >myid
+                install -d -o zookeeper -g zookeeper /var/{{lib,log}}/zookeeper {data_directory}
+                ln -s $PWD/myid /var/lib/zookeeper/; ln -sf $PWD/myid {data_directory}/
                 systemctl start zookeeper""", typed=members)
         self.enter(f"export PADDOCK_SERVER={PLAIN_SERVERS}")
         for name in FIRST:
             self.shell(f"paddock -s {name}:2181 -t {TIMEOUT_S} wait-ready")
         self.start_writer(writers_servers, tls=())
 
-    def migrate(self):
+    def migrate(self, adapt=lambda transcript: transcript):
         self.replay(*blocks(MIGRATING, "Compare the replicas"))
         self.replay(*blocks(MIGRATING, "If the data is not compared"))
-        self.replace_in_place()
+        self.replace_in_place(adapt)
 
-    def replace_in_place(self):
+    def replace_in_place(self, adapt=lambda transcript: transcript):
         order = self.leader_last()  # health is clean only if it has compared the data
         for name in FIRST:
             self.hosts[name].download(self.hosts.programs)
             self.replay(*blocks(MIGRATING, "Before you begin"), self.hosts[name])
         replace, health = Job.MIGRATE.blocks()
         for name in order:
-            self.replay(replace, self.hosts[name])
+            self.replay(adapt(replace), self.hosts[name])
             self.replay(health)
             self.check_writer()
         self.assert_servers_run(self.hosts.programs)
