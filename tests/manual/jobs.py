@@ -360,6 +360,7 @@ class Migration(JobCase):
             f"$ {stop}\n", f"$ {stop}\n$ {move}\n$ sed -i 's|^dataDir=.*|{setting}|' /etc/zookeeper/conf/zoo.cfg\n"))
         for name in FIRST:
             self.assertIn("event=data_taken_over", self.hosts[name].log())
+            self.hosts[name].run("test -d /var/lib/zookeeper/version-2.imported && test ! -e /tmp/zookeeper/paddock")
         self.do(self.remove_zookeeper)
         self.assert_version_after_a_reboot("-paddock-")
 
