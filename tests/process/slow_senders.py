@@ -64,6 +64,23 @@ class SlowSenders(cases.ServerCase):
             self.assertEqual(set(pool.map(finish, senders)), {0})
         self.assertLess(anonymous_peak_mib(self.server), 100)
 
+    def check_disconnecting_waiters(self, settings):
+        """Each waiter gets its buffer before the server reads the end of its stream. The last upload waits for all of them."""
+        self.start({**LIMIT, **settings})
+        senders = self.begin_uploads(250)
+        last = self.connect()
+        last.wire.send_raw(UPLOAD[:FIRST_BYTES])
+        for sender in reversed(senders):  # those that hold the memory leave last
+            sender.close()
+        self.assertEqual(finish(last), 0)
+        self.assertLess(anonymous_peak_mib(self.server), 80)
+
+    def test_waiters_that_disconnect_together_stay_within_the_limit(self):
+        self.check_disconnecting_waiters(NO_THREADS)
+
+    def test_waiters_that_disconnect_from_io_threads_stay_within_the_limit(self):
+        self.check_disconnecting_waiters(THREADS)
+
     def check_waiters(self, settings):
         """The senders in front hold the memory until they have been silent for 30 s."""
         self.start({**LIMIT, "jute.maxbuffer": HUGE_BYTES, **settings})

@@ -216,8 +216,10 @@ int32_t Connection::take_backlog_pings() {
 }
 
 void Connection::deliver(jute::FrameSplitter& input, Turn& turn) {
+  is_delivering_ = true;
   const bool first_done = phase_ != Phase::silent || deliver_first(input);
   if (first_done && !deliver_frames(input, turn)) drop();
+  is_delivering_ = false;
   keep_rest(input);
   arm_read();
   owner_.handler().on_worked(id_, turn.end());
@@ -545,6 +547,9 @@ void Connection::leave() {
 void Connection::leave(Wire::Ending ending) {
   if (phase_ == Phase::gone) return;
   phase_ = Phase::gone;
+  // The next upload gets the claim at once, but the BacklogWatch may hold this object for another 100 ms.
+  // During a delivery, the handler still reads the buffer, and keep_rest() frees it afterwards.
+  if (!is_delivering_) begun_.reset();
   owner_.large_frames().release(claim_);
   copies_.settle(owner_.output_budget(), 0);
   deferred_bytes_ = 0;

@@ -1,7 +1,8 @@
 // Connection: one client of the ZooKeeper port. It cuts the input of its Wire into frames for the handler,
 // and passes the handler's output to the wire.
 //
-// Owner: its server, until the end of the batch in which it leaves. Threads: the loop thread.
+// Owner: its server, until the end of the batch in which it leaves. Threads: the loop thread. Others may hold
+// it for longer, so it frees its buffers when it leaves, together with their shares of the budgets.
 //
 // With TLS a connection is `securing` until its first bytes arrive, `negotiating` while its handshake is
 // queued or runs, and `verifying` while revocation is checked. Then, or at once, it is `silent`. Its first
@@ -241,6 +242,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool has_large_buffer_ = false;  // begun_ was sized for a claimed frame that has been delivered
   bool sends_first_ = false;       // see detect_blocked_sender()
   bool sends_much_ = false;        // its last read was large
+  bool is_delivering_ = false;     // the handler may have a view into begun_
   int32_t deadlines_ = 1;
   size_t deferred_bytes_ = 0;
   ReceiveCap receive_cap_;
