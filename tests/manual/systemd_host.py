@@ -43,11 +43,12 @@ mount --bind /run/hosts run/hosts
 mount -n --move run /run
 
 # PrivateTmp would leave directories in the machine's. The links keep a checkout or a test's directory there reachable.
+# /tmp/zookeeper gets none: it is the default dataDir of the machine's own ZooKeeper, and a test moves that directory.
 for directory in /tmp /var/tmp; do
   mkdir -p /run/outer$directory
   mount --rbind $directory /run/outer$directory
   mount -t tmpfs -o mode=1777 none $directory
-  find /run/outer$directory -mindepth 1 -maxdepth 1 -exec ln -st $directory {} +
+  find /run/outer$directory -mindepth 1 -maxdepth 1 ! -name zookeeper -exec ln -st $directory {} +
 done
 
 cd /
