@@ -37,7 +37,7 @@ class ReceiveBuffer {
   // Memory beyond `kept` goes back if nothing is in it.
   void shrink(size_t kept) {
     if (begin_ != end_ || bytes_.size() <= kept) return;
-    bytes_ = {};
+    std::string().swap(bytes_);  // an assignment would keep the capacity
     begin_ = end_ = 0;
   }
 

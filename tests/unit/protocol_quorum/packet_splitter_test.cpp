@@ -1,5 +1,7 @@
 #include "protocol/quorum/packet_splitter.h"
 
+#include <malloc.h>
+
 #include <catch2/catch.hpp>
 #include <cstring>
 
@@ -104,6 +106,20 @@ TEST_CASE("Memory follows what has come, not what a length says") {
   put(splitter, std::string(10000, 'x'));
   CHECK(drain(splitter).empty());
   CHECK(splitter.space(100).size() < 30000);
+}
+
+TEST_CASE("The memory of a large packet is freed before the next read") {
+  constexpr int32_t large = 16 << 20;
+  const auto heap_bytes = [] {
+    const struct mallinfo2 info = mallinfo2();
+    return info.uordblks + info.hblkhd;
+  };
+  const size_t before = heap_bytes();
+  PacketSplitter splitter(large);
+  put(splitter, packet(PacketType::proposal, 9, Buffer(std::string(large, 'x'))));
+  CHECK(drain(splitter).size() > large);
+  CHECK(splitter.space(100).size() >= 100);
+  CHECK(heap_bytes() < before + (1 << 20));
 }
 
 TEST_CASE("What is no packet can be taken out between two") {
