@@ -28,6 +28,8 @@ from manual.pages import TOP, blocks
 PATIENCE_S = 300
 ADMIN = {"admin.enableServer": "true", "admin.rateLimiterIntervalInMS": 0}
 OWN = ("/zookeeper/config",)
+EPHEMERAL = 1
+SKIPPED_EPOCHS = 1000
 
 
 def data_of(address):
@@ -148,6 +150,42 @@ class Backups(ServerCase):
         self.assertNotEqual(back.call("exists", path_body("/lost1"))[1], 0)
         ensemble.wait_equal()
         self.assertEqual(self.ask("restore", "--from", self.folder, "--yes", port=ports[2])[:2], (0, "Nothing has to be done\n"))
+
+    def test_fencing_tokens_rise_if_a_second_backup_goes_into_the_running_ensemble(self):
+        ensemble, leader = self.start_leader_of_three({})
+        first = self.taken(port=leader.settings["admin.serverPort"])
+        self.create("/second")
+        second = self.taken(port=leader.settings["admin.serverPort"])
+        admin_port = ensemble[1].settings["admin.serverPort"]
+
+        def lose_all_disks_and_restore(backup):
+            ensemble.kill()
+            for member in ensemble:
+                shutil.rmtree(member.settings["dataDir"])
+            code, _, err = self.paddock("restore", "--from", self.folder, "--at", backup["zxid"], "--data-dir", ensemble[1].settings["dataDir"])
+            self.assertEqual(code, 0, err)
+            ensemble.start()
+
+        def lock():
+            """Returns the fencing token."""
+            self.session = ensemble.wait_for("a session", lambda: session_or_none(ensemble[1].address, 0))
+            self.addCleanup(self.session.close)
+            self.assertEqual(self.session.call("create", create_body("/lock", flags=EPHEMERAL))[1], 0)
+            return self.session.last_zxid
+
+        lose_all_disks_and_restore(first)
+        offline = lock()
+        self.assertNotIn("/second", data_of(ensemble[1].address))
+        code, _, err = self.ask("restore", "--from", self.folder, "--at", second["zxid"], "--yes", port=admin_port)
+        self.assertEqual(code, 0, err)
+        online = lock()
+        self.assertIn("/second", data_of(ensemble[1].address))
+        self.assertGreater(online, offline)
+
+        # After another loss, a backup since the recovery protects the restore of any older one beside it.
+        self.taken(port=admin_port)
+        lose_all_disks_and_restore(second)
+        self.assertGreaterEqual(lock() >> 32, (online >> 32) + SKIPPED_EPOCHS)
 
     def start_leader_of_three(self, settings):
         """Returns the ensemble and its leader, which has acknowledged a write."""
