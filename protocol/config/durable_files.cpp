@@ -57,7 +57,7 @@ bool sync(int descriptor) {
 }
 
 Status sync_path(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  const int file = owned_files::open_to_read(path, O_NONBLOCK);
   return file < 0 ? finish(false, "open", path) : finish(sync(file), "sync", path, file);
 }
 

@@ -7,10 +7,13 @@
 //    concurrent rename cannot redirect a write.
 // Everywhere else, and for every other user, each function is the system call of its name.
 //
+// A server reaches its directories only through these functions, because they honor held_directories.h.
+//
 // Threads: any. The named directories are state of the process, which a mutex guards.
 // Failure: -1 and errno. A file system that refuses a change of owner is not a failure.
 #pragma once
 
+#include <sys/stat.h>
 #include <sys/types.h>
 
 #include <cstdio>
@@ -30,6 +33,10 @@ int rename(const std::string& from, const std::string& to);
 int link(const std::string& from, const std::string& to);
 int symlink(const std::string& target, const std::string& path);
 int remove(const std::string& path);
+
+// As open() with O_RDONLY and O_CLOEXEC, and as fstatat(). They change nothing, so rule 2 does not apply.
+int open_to_read(const std::string& path, int flags);
+int examine(const std::string& path, struct stat& about, int flags = 0);
 
 // As `mkdir -p`.
 int make_directories(const std::string& path);

@@ -11,6 +11,7 @@
 
 #include "protocol/base/text.h"
 #include "protocol/config/durable_files.h"
+#include "protocol/config/owned_files.h"
 #include "protocol/config/text_file.h"
 #include "protocol/membership/membership_lines.h"
 #include "server/config/config.h"
@@ -112,8 +113,7 @@ Status DynamicFiles::commit(const zab::Membership& membership, ServerId self) co
   if (!edited) return make_fault("{}, {}", static_file_, edited.fault().message);
   if (!moved.secure_client) *edited += moved_secure_port(*text, self);
   if (auto written = replace_like(static_file_, static_file_, *edited); !written) return written;
-  std::error_code error;
-  std::filesystem::remove(next_file(), error);
+  owned_files::remove(next_file());
   return ok_status();
 }
 

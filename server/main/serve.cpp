@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
@@ -18,6 +17,7 @@
 #include <random>
 #include <variant>
 
+#include "protocol/config/held_directories.h"
 #include "server/admin/service/audit_log.h"
 #include "server/admin/service/disk_watchdog.h"
 #include "server/config/config.h"
@@ -46,7 +46,6 @@
 #include "server/startup/recorded_id.h"
 #include "server/startup/start_checks.h"
 #include "server/startup/stored_members.h"
-#include "server/store/directory/place_file.h"
 #include "server/store/directory/plan.h"
 #include "server/system/clock.h"
 #include "server/system/image.h"
@@ -268,9 +267,6 @@ struct Run {
   Host* host = nullptr;  // there is one before the first completion is worked off
   std::function<void(Completion)> complete{};
   bool is_stopping = false;
-  // Set once the loop runs. Other threads may then read `watched` and `locations`.
-  std::atomic<bool> watches_directories = false;
-  std::vector<std::string> watched{};
 
   // open_store() sets these. The replica takes `state` and `recovered`.
   std::unique_ptr<znode::State> state{};
@@ -282,41 +278,20 @@ struct Run {
   StartRecord start{};
 };
 
+// The server also writes beside its store: ZooKeeper's guard files, etcd's entry files, and often its
+// configuration.
 std::vector<std::string> data_directories(const Settings& settings) {
-  return {settings.replica.data_dir, settings.replica.log_dir};
-}
-
-// Any thread. Empty if there is none.
-std::string changed_directory(const Run& run) {
-  return run.watches_directories ? first_changed(run.watched, run.locations) : "";
+  const store::DataDirs dirs = settings.store.dirs();
+  return {dirs.roots().data, dirs.roots().log, dirs.store().data, dirs.store().log};
 }
 
 void leave_changed_directory(Run& run, const std::string& directory) {
   logging::warn("directory_changed",
-                {{"directory", directory},
+                {{"directory", absolute_directory(directory)},
                  {"consequence",
                   "a mount or a rename has hidden the files that this server has open, so it restarts"}});
-  run.store->abandon();
   run.origin.has_changed_directory = !run.is_stopping;
   run.io.stop();
-}
-
-// Any thread. A busy store meets a mount before the watch does. An exit would forget that the data in the
-// other directory may be older than this member's acknowledgements.
-void store_failed(Run& run, const Fault& fault) {
-  const std::string directory = fault.error_number == EIO ? "" : changed_directory(run);
-  if (directory.empty()) disk_failed(fault, run.audit);
-  boost::asio::post(run.io, [&run, directory] { leave_changed_directory(run, directory); });
-}
-
-// A mount has hidden the files with this process's acknowledgements. Data in the new directories may be
-// older, so it counts as a copy. If they are empty on every voter, no empty cluster may start.
-Status distrust_other_directories(Run& run) {
-  if (run.origin.acknowledged_in.empty() || run.origin.acknowledged_in == run.locations) return ok_status();
-  run.recovered.has_seen_data = true;
-  if (run.recovered.epochs.current == 0) return ok_status();
-  run.recovered.copied = true;
-  return store::note_copy(store::posix_env(), run.settings.store.dirs().store().data);
 }
 
 // Exits if the data directory is unusable.
@@ -331,7 +306,7 @@ void open_store(Run& run) {
   events.persisted = run.complete;
   events.history_fetched = run.complete;
   events.snapshot_piece = run.complete;
-  events.failed = [&run](const Fault& fault) { store_failed(run, fault); };
+  events.failed = [audit](const Fault& fault) { disk_failed(fault, audit); };
   const Instant began = now().monotonic;
   expect_memory(stored_tree_bytes(settings.store.data_dir));
   store::StoreOptions store_options = settings.store;
@@ -341,8 +316,9 @@ void open_store(Run& run) {
   store_options.epoch_start = recovery::epoch_start_of;
   store_options.replaces_missing_disk = std::exchange(origin.has_leader_offer, false);
   origin.has_changed_directory = false;
-  // Both before and after: a mount during the recovery is a change, and a directory that it creates is none.
+  // Both before and after: a disk that appears during a wait is a change, and a new directory is none.
   run.locations = locate_directories(data_directories(settings));
+  store_options.has_hidden_writes = !origin.acknowledged_in.empty() && origin.acknowledged_in != run.locations;
   auto store = store::Store::open(run.watchdog.env(), store_options, state, recovered, events);
   const bool awaits_disk = !store && store::is_missing_disk(store.fault());
   if (awaits_disk) {
@@ -358,7 +334,6 @@ void open_store(Run& run) {
       refuse(kBadDataDirectory, alone.fault(), audit);
   }
   if (settings.quorum && !awaits_disk) {
-    if (auto noted = distrust_other_directories(run); !noted) refuse(kBadDataDirectory, noted.fault(), audit);
     const Status recorded = record_server_id(settings.store.data_dir, settings.server_id);
     if (!recorded) refuse(kBadDataDirectory, recorded.fault(), audit);
     const auto directory = establish_directory_id(settings.store.data_dir);
@@ -439,14 +414,9 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   run.ports.release();
   auto started = loop.start();
   RecoveryWatch recovery_watch(io, origin.command_line, settings, replica);
-  std::optional<DirectoryWatch> directory_watch;
-  if (settings.quorum) {
-    run.watched = data_directories(settings);
-    run.watches_directories = true;
-    directory_watch.emplace(io, run.watched, run.locations,
-                            [&run](const std::string& directory) { leave_changed_directory(run, directory); });
-    if (started && !directory_watch->is_watching()) started = make_fault("cannot start a thread; raise the limit on tasks");
-  }
+  const DirectoryWatch directory_watch(io, data_directories(settings), run.locations,
+                                       [&run](const std::string& path) { leave_changed_directory(run, path); });
+  if (started && !directory_watch.is_watching()) started = make_fault("cannot start a thread; raise the limit on tasks");
   // Not before: until here a signal ends the process at once, whatever the start waits for.
   boost::asio::signal_set signals(io, SIGTERM, SIGINT);
   record_stop_signals();
@@ -489,11 +459,12 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
     announce_once_serving(announcement, replica, dev_announcement(settings, loop.client_port(), loop.admin_port()));
   net::run_polling(io, std::chrono::microseconds(settings.idle_poll_us));
 
-  // A stop that follows a mount at once must not close the store in the other directory.
-  if (run.is_stopping && !changed_directory(run).empty()) run.store->abandon();
   recovery_watch.close();
   const bool starts_again = recovery_watch.accepted() || origin.starts_again();
-  if (replica.engine().status().log_summary().promises == zab::LogSummary::Promises::kept)
+  const zab::LogSummary log = replica.engine().status().log_summary();
+  // Without other voters, only a transaction is a promise.
+  if (log.promises == zab::LogSummary::Promises::kept &&
+      (settings.store.ensemble || replica.engine().status().last_logged() != Zxid{}))
     origin.acknowledged_in = run.locations;
   if (starts_again) {
     // Signals act as during a start. Asio would leave their default actions, which process 1 does not have.
@@ -577,6 +548,7 @@ int start_server(const config::CommandLine& command_line, const EtcdStart& etcd,
   Origin origin{command_line, *config, etcd.is_new_member, etcd.member, etcd.peer_with_data};
   origin.is_dev = is_dev;
   while (true) {
+    const owned_files::HeldDirectories held(data_directories(*settings));
     settings->etcd.service.root_password = etcd.root_password;
     if (const auto accepted = serve(*settings, audit, origin)) {
       carry_out(*accepted);

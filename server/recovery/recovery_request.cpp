@@ -51,7 +51,8 @@ class RequestFile {
   bool is_at(const std::string& path) const {
     struct stat own {};
     struct stat named {};
-    return ::fstat(fd_, &own) == 0 && ::lstat(path.c_str(), &named) == 0 && own.st_ino == named.st_ino;
+    return ::fstat(fd_, &own) == 0 && owned_files::examine(path, named, AT_SYMLINK_NOFOLLOW) == 0 &&
+           own.st_ino == named.st_ino;
   }
 
  private:
@@ -170,7 +171,7 @@ Result<Response> send_request(const std::string& data_dir, const Request& reques
 
 std::unique_ptr<IncomingRequest> IncomingRequest::take(const std::string& data_dir) {
   const std::string path = store::kRecoveryRequestFile.in(store::DataDirs{data_dir}.store().data);
-  const int fd = ::open(path.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+  const int fd = owned_files::open(path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
   if (fd < 0) return nullptr;
   auto request = std::make_unique<TakenRequest>(fd);
   if (!request->claim(path)) return nullptr;

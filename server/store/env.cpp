@@ -31,6 +31,13 @@ auto uninterrupted(Call call) {
   return result;
 }
 
+Result<std::string> birth_at(int directory, const char* name, const std::string& path) {
+  struct statx status = {};
+  if (::statx(directory, name, AT_EMPTY_PATH, STATX_BTIME, &status) != 0) return errno_fault("stat", path);
+  if ((status.stx_mask & STATX_BTIME) == 0) return std::string();
+  return fmt::format("{}.{:09}", status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
+}
+
 class PosixFile final : public File {
  public:
   PosixFile(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}
@@ -138,7 +145,7 @@ class PosixFile final : public File {
     return static_cast<uint64_t>(status.st_size);
   }
 
-  Result<std::string> birth() override { return file_birth(path_); }
+  Result<std::string> birth() override { return birth_at(fd_, "", path_); }
 
   int fd() const { return fd_; }
 
@@ -185,8 +192,13 @@ class PosixEnv final : public Env {
   }
 
   Result<std::vector<std::string>> list(const std::string& directory) override {
-    DIR* stream = ::opendir(directory.c_str());
-    if (stream == nullptr) return errno_fault("list", directory);
+    const int fd = owned_files::open_to_read(directory, O_DIRECTORY);
+    DIR* stream = fd < 0 ? nullptr : ::fdopendir(fd);
+    if (stream == nullptr) {
+      const Fault fault = errno_fault("list", directory);
+      if (fd >= 0) ::close(fd);
+      return fault;
+    }
     std::vector<std::string> names;
     errno = 0;
     while (const dirent* entry = ::readdir(stream)) {
@@ -204,7 +216,7 @@ class PosixEnv final : public Env {
 
   Result<bool> exists(const std::string& path) override {
     struct stat status;
-    if (::lstat(path.c_str(), &status) == 0) return true;
+    if (owned_files::examine(path, status, AT_SYMLINK_NOFOLLOW) == 0) return true;
     if (errno == ENOENT) return false;
     return errno_fault("stat", path);
   }
@@ -225,7 +237,7 @@ class PosixEnv final : public Env {
   }
 
   Status sync_directory(const std::string& path) override {
-    const int fd = uninterrupted([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
+    const int fd = uninterrupted([&] { return owned_files::open_to_read(path, O_DIRECTORY); });
     if (fd < 0) return errno_fault("open directory", path);
     Status result = ok_status();
     if (::fsync(fd) != 0) result = errno_fault("sync directory", path);
@@ -248,7 +260,7 @@ class PosixEnv final : public Env {
 
   DiskTurns* turns_of(const std::string& path) override {
     struct stat status;
-    if (::stat(path.c_str(), &status) != 0) return nullptr;
+    if (owned_files::examine(path, status) != 0) return nullptr;
     const std::lock_guard lock(mutex_);
     return &turns_[status.st_dev];
   }
@@ -256,7 +268,7 @@ class PosixEnv final : public Env {
  private:
   static Status is_directory(const std::string& path) {
     struct stat status;
-    if (::stat(path.c_str(), &status) != 0) return errno_fault("stat", path);
+    if (owned_files::examine(path, status) != 0) return errno_fault("stat", path);
     if (!S_ISDIR(status.st_mode)) return make_fault("{}: is not a directory", path);
     return ok_status();
   }
@@ -273,10 +285,7 @@ Fault system_fault(int error_number, std::string_view what, const std::string& p
 }
 
 Result<std::string> file_birth(const std::string& path) {
-  struct statx status = {};
-  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &status) != 0) return errno_fault("stat", path);
-  if ((status.stx_mask & STATX_BTIME) == 0) return std::string();
-  return fmt::format("{}.{:09}", status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
+  return birth_at(AT_FDCWD, path.c_str(), path);
 }
 
 Env& posix_env() {

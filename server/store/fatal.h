@@ -21,8 +21,6 @@ class Fatal {
     if (!met_.exchange(true)) tell_(done.fault());
     return false;
   }
-  // Stops all work as a fault does, but reports none.
-  void abandon() { met_ = true; }
   bool met() const { return met_; }
 
  private:

@@ -106,10 +106,6 @@ struct Store::Impl {
 Store::Store(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Store::~Store() = default;
 
-void Store::abandon() {
-  impl_->fatal.abandon();
-}
-
 Result<std::unique_ptr<Store>> Store::open(Env& env, const StoreOptions& options, znode::State& state,
                                            Recovered& recovered, StoreEvents events) {
   auto ledger = std::make_unique<ScrubLedger>();

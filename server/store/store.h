@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -40,6 +41,9 @@ struct StoreOptions {
   // A leader has offered its data. Until then, a member does not open without the disk of dataDir or
   // dataLogDir.
   bool replaces_missing_disk = false;
+  // This process has acknowledged writes in directories that a mount now hides. The data here may be older,
+  // so a member's counts as a copy, and an empty store gets DATA_SEEN.
+  bool has_hidden_writes = false;
   // The owner runs a Scrubber (scrub/scrubber.h), which repairs corrupt files. Otherwise they are fail-stop.
   bool repairs = false;
   // If it is set, superseded files stay for copies of the running server (copy/retention.h).
@@ -48,6 +52,9 @@ struct StoreOptions {
   std::function<Zxid(std::string_view lineage)> epoch_start;
   // Whether a stored lineage is that of a standalone server, untouched by tools. It may be empty.
   std::function<bool(std::string_view lineage)> is_standalone_lineage;
+  // Returns the voters of a stored lineage, without its owner. If it is set, such voters refuse a start
+  // alone.
+  std::function<std::set<int64_t>(std::string_view lineage)> other_voters;
   LockPatience lock_patience;
   WalOptions wal;
   CheckpointOptions checkpoint;
@@ -101,9 +108,6 @@ class Store {
                                              Recovered& recovered, StoreEvents events);
   // Finishes the submitted work, flushes the checkpoint and joins the threads.
   ~Store();
-  // Ends all writing as a crash would, because the paths now lead to other directories. No later work
-  // completes, and no failure is reported.
-  void abandon();
 
   // Passes the records of Recovered::unloaded, if there are any, to `take` in pieces. `take` may call
   // checkpoint(). Requires: it is called once, before submit().

@@ -73,6 +73,7 @@ class StoreOpener {
     Status done = lock();
     for (int round = 0; done; ++round) {
       StartPlan plan = survey();
+      if (loads(plan)) plan = note_hidden_writes();
       if (loads(plan)) plan = repair_copy();
       if (round == 0 && !stops(plan)) done = prepare();
       if (done && loads(plan)) plan = examine();
@@ -121,7 +122,18 @@ class StoreOpener {
     auto found = survey_store(env_, options_.dirs(), store_);
     if (!found) return {Action::refuse, found.fault()};
     survey_ = std::move(*found);
+    if (options_.other_voters) {
+      const auto lineage = read_lineage(env_, store_.data, survey_.current_epoch());
+      if (lineage) survey_.other_voters = options_.other_voters(*lineage);  // loading reports a fault
+    }
     return plan_start(survey_, intent_);
+  }
+
+  // It precedes the creation of a store, so that no crash leaves an empty one that may start alone.
+  StartPlan note_hidden_writes() {
+    if (!options_.has_hidden_writes || survey_.current_epoch() > 0) return plan_start(survey_, intent_);
+    const Status noted = write_whole_file(env_, store_.data, kDataSeenFile.name, "");
+    return noted ? survey() : StartPlan{Action::refuse, noted.fault()};
   }
 
   // It precedes prepare(), which may remove the older files that such a copy needs.
@@ -371,15 +383,17 @@ class StoreOpener {
     // A member may look new only because both its disks are missing.
     const bool may_hide_log = intent_.is_member && recovered.empty && store_.log != store_.data;
     opened_.last_base_number = std::max(opened_.base.number, may_hide_log ? unique_base_number() : 0);
-    recovered.copied = survey_.is_copy && intent_.is_member;
-    recovered.has_seen_data = survey_.data.has(kDataSeenFile);
+    const bool may_be_older = options_.has_hidden_writes && intent_.is_member && recovered.epochs.current > 0;
+    recovered.copied = (survey_.is_copy && intent_.is_member) || may_be_older;
+    recovered.has_seen_data = survey_.data.has(kDataSeenFile) || may_be_older;
     // A quarantine resets the epochs, so a server with an epoch has recovered since.
     const bool was_quarantined = !survey_.damage.empty() && recovered.epochs.current == 0;
     opened_.has_started_over = was_quarantined && survey_.damage == kOnlySessions;
     opened_.damaged = was_quarantined && !opened_.has_started_over;
     if (opened_.damaged) recovered.damage = survey_.damage;
 
-    Status done = remove_leftover(kRestoringFile);
+    Status done = may_be_older ? note_copy(env_, store_.data) : ok_status();
+    if (done) done = remove_leftover(kRestoringFile);
     if (done && !was_quarantined) done = remove_leftover(kDamageFile);
     if (done && opened_.has_started_over)
       done = remove_file_if_there(env_, store_.data, kDamageFile.in(store_.data));

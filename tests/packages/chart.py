@@ -29,7 +29,6 @@ from kubernetes import (
     REPOSITORY,
     PodCase,
     enter_namespaces,
-    placed,
 )
 
 # isort: split
@@ -148,21 +147,6 @@ class Rendered(cases.ServerCase):
                               ("etcd.enabled=true,backup.enabled=true", "needs a login")):
             with self.subTest(values), self.assertRaisesRegex(AssertionError, cause):
                 render(values)
-
-    def test_a_single_pod_does_not_start_on_the_volume_of_a_larger_ensemble(self):
-        def start(replicas):
-            [container] = render(f"replicas={replicas}")["StatefulSet", "paddock"]["spec"]["template"]["spec"]["containers"]
-            variables = {variable["name"]: variable["value"] for variable in container["env"]}
-            # As on a read-only root, the entry point cannot write to ZOO_CONF_DIR.
-            run(*(word.replace("zkServer.sh start-foreground", "true") for word in placed(container["command"])), env=variables | {
-                "PATH": os.environ["PATH"], "HOSTNAME": "paddock-0", "ZOO_DATA_DIR": self.directory, "ZOO_LOG_DIR": self.directory,
-                "ZOO_CONF_DIR": self.directory / "missing"})
-        for replicas in (1, 1, 3):
-            start(replicas)
-        for _ in range(2):
-            with self.assertRaisesRegex(AssertionError, "belongs to a larger ensemble"):
-                start(1)
-        start(3)
 
     def test_the_network_policy_keeps_clients_off_the_plaintext_peer_and_admin_ports(self):
         rules = render(EVERYTHING)["NetworkPolicy", "paddock"]["spec"]["ingress"]

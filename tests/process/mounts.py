@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Volumes that are mounted under running members, and a directory that a service's sandbox protects.
+"""Volumes that are mounted under running servers, and a directory that a service's sandbox protects.
 
-  mounts.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
+  mounts.py SERVER --shim BLIND_WATCH_SHIM [--directory DIR] [test names]         SERVER: a paddockd
 
 It runs in namespaces of its own, so it needs no rights.
 """
@@ -15,12 +15,13 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
+from harness.servers import preload_environment
 from harness.wire import Session, set_body
 from leftovers import VALUE, LeftoverCase
 from partition import enter_namespaces
 
 
-class MountedOver(LeftoverCase):
+class MountCase(LeftoverCase):
     def mount(self, volume, directory):
         volume.mkdir(exist_ok=True)
         subprocess.run(["mount", "--bind", volume, directory], check=True)
@@ -41,6 +42,8 @@ class MountedOver(LeftoverCase):
         # If the member has noticed the mount first, the signal ends its restart.
         self.assertIn(member.wait(60), (0, -signal.SIGTERM), member.log_tail())
 
+
+class MountedOver(MountCase):
     def await_advice(self, ensemble, advice):
         servers = ",".join(f"{host}:{port}" for host, port in ensemble.addresses)
         for member in ensemble:
@@ -119,6 +122,18 @@ class MountedOver(LeftoverCase):
         ensemble.start(1)
         self.assert_all_hold(ensemble, {"first", "acknowledged"})
 
+    def test_a_revealed_copy_stays_marked_without_a_repair(self):
+        ensemble = self.start(3, has_log_dir=False)
+        member = ensemble[3]
+        member.terminate()
+        self.data_of(member).rename(member.directory / "volume")  # a rename keeps it the original
+        ensemble.start(3)
+        self.mount(member.directory / "volume", self.data_of(member))
+        self.await_restart(member)
+        self.write(member, "second")
+        self.assert_all_hold(ensemble, {"first", "second"})
+        self.assertNotIn("event=storage_", member.log_path.read_text())
+
     def test_a_member_that_needs_a_new_segment_right_after_the_mount_reports_no_disk_failure(self):
         ensemble = self.start(3, has_log_dir=True)
         leader = ensemble[ensemble.wait_leader()]
@@ -153,6 +168,97 @@ class MountedOver(LeftoverCase):
             member.resume()
         for member in ensemble:
             self.await_stop(member)
+
+
+class Untouched(MountCase):
+    """The shim keeps the server from noticing the mount, so that only its descriptors protect the volume."""
+
+    def contents(self, volume):
+        return {path: (path.stat().st_mtime_ns, path.is_file() and path.read_bytes()) for path in [volume, *volume.rglob("*")]}
+
+    def check(self, count, key, below="."):
+        ensemble = self.start(count, has_log_dir=key == "dataLogDir")
+        server = ensemble[1]
+        directory, volume, flag = server.settings[key] / below, server.directory / "volume", self.directory / "blind"
+        self.fill_segments(server)
+        server.terminate()
+        shutil.copytree(directory, volume)
+        server.environment |= preload_environment(cases.options.shim) | {
+            "PADDOCK_BLIND_ROOT": str(server.settings[key]), "PADDOCK_BLIND_FLAG": str(flag)}
+        ensemble.start()
+        self.write(server, "second")
+        before = self.contents(volume)
+        flag.touch()
+        self.mount(volume, directory)
+
+        self.fill_segments(server)
+        self.paddock("scrub", f"127.0.0.1:{server.port}")
+        if count > 1:
+            self.replace_leader(ensemble, server)
+        self.fill_segments(server)
+        self.write(server, "third")
+        self.assertEqual(server.terminate(), 0)
+        self.assertNotRegex(server.log_path.read_text(), "event=(directory_changed|storage_|disk_failed|history_failing)")
+        after = self.contents(volume)
+        self.assertEqual([path for path in before.keys() | after.keys() if before.get(path) != after.get(path)], [])
+
+        self.unmount(directory)
+        flag.unlink()
+        self.assert_all_hold(ensemble.start(), {"first", "second", "third"})
+        self.assertNotIn("event=damaged", server.log_path.read_text())
+
+    def replace_leader(self, ensemble, survivor):
+        leader = ensemble.wait_leader()
+        stopped = [leader] if leader != survivor.number else ensemble.followers()
+        epoch = int(survivor.srvr("Zxid"), 16) >> 32
+        ensemble.kill(*stopped)
+        ensemble.wait_for("the end of the epoch", lambda: not survivor.mode() or len(stopped) == 1)
+        ensemble.start()
+        self.write(survivor, "second")
+        self.assertGreater(int(survivor.srvr("Zxid"), 16) >> 32, epoch)
+
+    def test_a_busy_standalone_server_changes_no_byte_of_a_volume_over_its_data(self):
+        self.check(1, "dataDir")
+
+    def test_nor_of_one_over_its_log(self):
+        self.check(1, "dataLogDir")
+
+    def test_nor_of_one_over_its_store_directory(self):
+        self.check(1, "dataDir", "paddock")
+
+    def test_a_member_changes_no_byte_through_a_scrub_an_election_and_a_stop(self):
+        self.check(3, "dataDir")
+
+
+class Standalone(MountCase):
+    def test_it_serves_a_volume_that_is_mounted_after_its_start(self):
+        ensemble = self.start(1, has_log_dir=False)
+        server = ensemble[1]
+        server.terminate()
+        self.data_of(server).rename(server.directory / "volume")
+        ensemble.start()
+        self.mount(server.directory / "volume", self.data_of(server))
+        self.await_restart(server)
+        self.assert_all_hold(ensemble, {"first"})
+        server.terminate()
+        self.assert_all_hold(ensemble.start(), {"first"})
+
+    def test_an_unused_server_moves_to_an_empty_volume(self):
+        server = self.make_server().start()
+        self.mount(self.directory / "volume", self.data_of(server))
+        self.await_restart(server)
+        self.write(server, "first")
+        self.assertTrue((self.directory / "volume/paddock/FORMAT").exists())
+
+    def test_it_does_not_start_empty_on_a_volume_that_hides_its_writes(self):
+        ensemble = self.start(1, has_log_dir=False)
+        server = ensemble[1]
+        self.mount(server.directory / "volume", self.data_of(server))
+        self.assertEqual(server.wait(60), 3)
+        self.assertIn("unmount the volume", server.log_tail())
+        self.assertEqual(server.start().wait(60), 3)
+        self.unmount(self.data_of(server))
+        self.assert_all_hold(ensemble.start(), {"first"})
 
 
 class Sandbox(cases.ServerCase):

@@ -336,11 +336,11 @@ int posix_fallocate64(int fd, off64_t from, off64_t size) {
 }
 
 // A new directory may get the number of a removed one; it has no entries yet.
-int mkdir(const char* path, mode_t bits) {
+int mkdirat(int at, const char* path, mode_t bits) {
   struct stat status;
   char image[PATH_MAX];
-  const int result = REAL(mkdir)(path, bits);
-  if (result == 0 && root[0] != 0 && stat(path, &status) == 0) {
+  const int result = REAL(mkdirat)(at, path, bits);
+  if (result == 0 && root[0] != 0 && fstatat(at, path, &status, 0) == 0) {
     image_path(image, 'd', status.st_ino);
     (void)unlink(image);
   }

@@ -138,6 +138,10 @@ zookeeper::Options zookeeper_options(const config::Config& config, Numbers& numb
   return options;
 }
 
+bool reconfigures(const config::Config& config) {
+  return (config.reconfig_enabled || config.has_member_changes()) && !config.is_standalone();
+}
+
 replica::ReplicaOptions replica_options(const config::Config& config, Numbers& numbers) {
   replica::ReplicaOptions options;
   options.standalone = config.is_standalone();
@@ -150,8 +154,7 @@ replica::ReplicaOptions replica_options(const config::Config& config, Numbers& n
   options.engine.membership =
       options.standalone ? zab::membership_of_one(options.engine.self) : config.membership;
   options.engine.member_changes = config.has_member_changes();
-  options.engine.reconfig_enabled =
-      (config.reconfig_enabled || config.has_member_changes()) && !options.standalone;
+  options.engine.reconfig_enabled = reconfigures(config);
   options.engine.numbers_first_config = config.reconfig_enabled;
   options.engine.standalone_enabled = config.standalone_enabled;
   options.engine.has_oracle = config.property("oraclePath").has_value();
@@ -191,9 +194,24 @@ bool has_others(const config::Config& config) {
   });
 }
 
+// Restored and imported data has no owner, because no member has stored it yet.
+std::set<int64_t> other_voters_of(std::string_view stored) {
+  const zab::Lineage lineage = zab::decode_lineage(stored);
+  std::set<int64_t> others;
+  if (!lineage.owner) return others;
+  for (const zab::Membership& voters : lineage.voter_sets(*lineage.owner)) {
+    for (const auto& [id, member] : voters.members) {
+      if (id != *lineage.owner && !member.observer) others.insert(id.value);
+    }
+  }
+  return others;
+}
+
 store::StoreOptions store_options(const config::Config& config, Numbers& numbers) {
   store::StoreOptions options;
   options.ensemble = has_others(config);
+  // With reconfiguration, the stored members apply, and the lineage can lag behind a committed removal.
+  if (!options.ensemble && !reconfigures(config)) options.other_voters = other_voters_of;
   options.is_standalone_lineage = [](std::string_view stored) {
     const zab::Lineage lineage = zab::decode_lineage(stored);
     return lineage.voters == zab::Membership{} && !lineage.owner;

@@ -2,9 +2,12 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <thread>
 
+#include "protocol/config/owned_files.h"
 #include "protocol/errands/stray_thread.h"
 
 namespace paddock {
@@ -12,23 +15,25 @@ namespace {
 
 constexpr auto kDirectoryCheckInterval = std::chrono::seconds(1);
 
+bool has_changed(const std::string& path, const DirectoryLocations& opened) {
+  const auto before = opened.find(path);
+  struct stat status {};
+  if (::stat(path.c_str(), &status) == 0)
+    return before == opened.end() || before->second != std::pair(status.st_dev, status.st_ino);
+  const bool is_missing = errno == ENOENT || errno == ENOTDIR;
+  return is_missing && before != opened.end() && owned_files::examine(path, status) == 0 &&
+         status.st_nlink > 0;
+}
+
 }  // namespace
 
 DirectoryLocations locate_directories(const std::vector<std::string>& paths) {
   DirectoryLocations locations;
   for (const std::string& path : paths) {
     struct stat status {};
-    if (::stat(path.c_str(), &status) == 0) locations[path] = {status.st_dev, status.st_ino};
+    if (owned_files::examine(path, status) == 0) locations[path] = {status.st_dev, status.st_ino};
   }
   return locations;
-}
-
-std::string first_changed(const std::vector<std::string>& paths, const DirectoryLocations& opened) {
-  for (const auto& [path, location] : locate_directories(paths)) {
-    const auto before = opened.find(path);
-    if (before == opened.end() || before->second != location) return path;
-  }
-  return "";
 }
 
 DirectoryWatch::DirectoryWatch(boost::asio::io_context& io, std::vector<std::string> paths,
@@ -41,7 +46,9 @@ DirectoryWatch::DirectoryWatch(boost::asio::io_context& io, std::vector<std::str
     while (changed->empty()) {
       std::this_thread::sleep_for(kDirectoryCheckInterval);
       if (*is_closed) return;
-      *changed = first_changed(paths, opened);
+      const auto found =
+          std::ranges::find_if(paths, [&](const std::string& path) { return has_changed(path, opened); });
+      if (found != paths.end()) *changed = *found;
     }
     report();
   });

@@ -1,10 +1,11 @@
-// DirectoryWatch notices that dataDir or dataLogDir leads to another directory than the one that the member
-// has opened, as after a late mount. The open files are hidden then: a restart would not find what the member
-// writes to them, and the next log segment cannot be created. The owner therefore starts the server again.
+// DirectoryWatch notices that a path no longer leads to the directory that the server holds
+// (protocol/config/held_directories.h), as after a late mount. The server still writes only into that
+// directory, but its next start would not find those writes. The owner therefore starts the server again.
 //
 // Owner: main. Threads: the loop thread. Another thread looks once a second, because a disk may hang.
 //
-// A path that cannot be examined counts as unchanged. The store reports a failing disk.
+// A path counts as unchanged if it cannot be examined, or if it is missing because the held directory was
+// deleted. The store reports both as a failure of the disk.
 #pragma once
 
 #include <sys/types.h>
@@ -22,19 +23,16 @@
 
 namespace paddock {
 
-// The device and inode of each path that exists.
+// The device and inode of the held directory of each path, if it has one.
 using DirectoryLocations = std::map<std::string, std::pair<dev_t, ino_t>>;
 
 // It blocks while a disk hangs.
 DirectoryLocations locate_directories(const std::vector<std::string>& paths);
 
-// The first of `paths` that no longer leads to its place in `opened`, or empty. A path that `opened` lacks
-// has changed as soon as it exists. It blocks while a disk hangs.
-std::string first_changed(const std::vector<std::string>& paths, const DirectoryLocations& opened);
-
 class DirectoryWatch {
  public:
-  // Calls `on_change` once, with the result of first_changed().
+  // Calls `on_change` once, with the first of `paths` that no longer leads to its place in `opened`. A path
+  // that `opened` lacks has changed as soon as it exists.
   DirectoryWatch(boost::asio::io_context& io, std::vector<std::string> paths, DirectoryLocations opened,
                  std::function<void(const std::string&)> on_change);
   ~DirectoryWatch() { *is_closed_ = true; }

@@ -1,6 +1,6 @@
 #include "server/main/ensemble/empty_member_watch.h"
 
-#include <filesystem>
+#include <tuple>
 #include <utility>
 
 #include "server/replica/wait_advice.h"
@@ -17,8 +17,7 @@ void EmptyMemberWatch::end_batch() {
   const zab::LogSummary log = engine_.status().log_summary();
   has_data_ = log.state == zab::LogSummary::State::intact && log.position.epoch > 0;
   if (has_data_) {
-    std::error_code harmless;
-    std::filesystem::remove(store::kDataSeenFile.in(options_.store_directory), harmless);
+    std::ignore = store::posix_env().remove(store::kDataSeenFile.in(options_.store_directory));
   } else if (engine_.status().has_seen_data() && !std::exchange(is_recorded_, true)) {
     const Status written =
         store::write_whole_file(store::posix_env(), options_.store_directory, store::kDataSeenFile.name, "");

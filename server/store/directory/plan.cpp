@@ -1,5 +1,7 @@
 #include "server/store/directory/plan.h"
 
+#include <fmt/ranges.h>
+
 #include <optional>
 #include <string>
 #include <utility>
@@ -35,16 +37,23 @@ class StartPlanner {
       return refuse(make_fault("{} is ahead of {}, so an export would lack ZooKeeper's latest writes",
                                survey_.dirs.java().data, store_.data));
     }
-    if (!survey_.damage.empty() && !intent_.is_member && survey_.epochs->value_or(Epochs()).current == 0) {
+    if (!survey_.damage.empty() && !intent_.is_member && survey_.current_epoch() == 0) {
       return refuse(make_fault("{}. {}. `paddock histories show {}` lists the quarantined data",
                                survey_.damage, kLossAdvice, survey_.absolute_dirs.arguments()));
     }
     if (!intent_.is_member && !intent_.is_tool && awaits_seen_data()) {
       return refuse(make_fault(
-          "this server holds no data, but has seen that its ensemble has some, so it does not start "
-          "standalone. Restore its server.N lines, or a backup. To start empty, wipe its data directory, or "
-          "delete {}",
+          "this server holds no data, but has seen some in its ensemble or before a mount, so it does not "
+          "start standalone. Restore its server.N lines, unmount the volume that hides the data, or restore "
+          "a backup. To start empty, wipe its data directory, or delete {}",
           kDataSeenFile.in(store_.data)));
+    }
+    if (!intent_.is_member && !intent_.is_tool && !survey_.other_voters.empty() && !survey_.is_copy) {
+      return refuse(make_fault(
+          "{} belongs to an ensemble with other voters (server.{}), but the configuration lists none. Alone, "
+          "this server could lack writes, and serve beside that ensemble. Restore the server.N lines. To "
+          "continue alone, stop the other servers for good, and run `paddock histories continue {}`",
+          store_.data, fmt::join(survey_.other_voters, ", server."), survey_.absolute_dirs.arguments()));
     }
     if (survey_.comparison) return plan_earlier_java_data(*survey_.comparison);
     if (intent_.is_member && survey_.has_only_sessions && !survey_.is_copy) return {Action::start_over};
@@ -56,7 +65,7 @@ class StartPlanner {
 
   bool awaits_seen_data() const {
     return survey_.data.has(kDataSeenFile) && !survey_.data.has(kImportedFile) &&
-           survey_.epochs->value_or(Epochs()).current == 0;
+           survey_.current_epoch() == 0;
   }
 
   Status check_directories() const {

@@ -25,6 +25,7 @@
 //   ZooKeeper's data that continues the store                 import_later_data    import_later_data
 //   DAMAGE, and no epoch since                                refuse               (next rows)
 //   DATA_SEEN, and no epoch or import since                   refuse               (next rows)
+//   a member's original data, and no reconfiguration          refuse               (next rows)
 //   ZooKeeper's data that the store supersedes                open_and_retire      open_and_retire
 //   other data of ZooKeeper                                   refuse               refuse
 //   original standalone data with only closed sessions        (next row)           start_over

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -74,6 +75,8 @@ struct Survey {
     Status late_writes = ok_status();  // ZooKeeper has written since the import
   } java;
 
+  std::set<int64_t> other_voters;  // a start adds them, through StoreOptions::other_voters
+
   // A start adds these when it has read the log and the checkpoint.
   Status loaded = ok_status();
   bool has_only_sessions = false;  // a standalone server's complete log opens sessions, and closes them all
@@ -84,6 +87,9 @@ struct Survey {
   };
   std::optional<AsLiveCopy> as_live_copy;
   std::optional<JavaComparison> comparison;  // of ZooKeeper's data with this server's
+
+  // 0 if there is none, or if it cannot be read.
+  uint32_t current_epoch() const { return epochs ? epochs->value_or(Epochs()).current : 0; }
 };
 
 // A fault is an I/O error. Invalid contents are part of the result.

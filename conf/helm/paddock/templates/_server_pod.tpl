@@ -32,13 +32,6 @@ containers:
       - bash
       - -ec
       - |-
-        {{- if eq (int .Values.replicas) 1 }}
-        {{- /* A lone server asks no peer, and a rollback or a new installation skips checks.yaml. The file is that of the last start. */}}
-        if grep -qs '^server\.2=' "$ZOO_DATA_DIR/conf/zoo.cfg"; then
-          echo "This volume belongs to a larger ensemble and may lack writes. Set replicas to its earlier value." >&2
-          exit 1
-        fi
-        {{- end }}
         ZOO_MY_ID=$((${HOSTNAME##*-} + 1)) exec /docker-entrypoint.sh zkServer.sh start-foreground
     env:
       - name: ZOO_SERVERS
