@@ -174,7 +174,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has reached its memory limit: writes that add data fail"
-          description: Delete nodes, delete and compact etcd keys, or raise the container's limit and paddock.maxMemoryMiB.
+          description: Delete nodes, delete and compact etcd keys, or raise paddock.maxMemoryMiB and the memory of the container or machine.
           runbook: docs/troubleshooting.md#memory-use-is-high
 
       - alert: ZooKeeperDiskReserveReached

@@ -35,10 +35,12 @@ std::string memory_remedy(const ServerReport& report, int64_t used_bytes, const 
   const char* const client = report.watches->largest_address.empty()
                                  ? "the client that `paddock health` names to an administrator"
                                  : "that client";
-  return fmt::format("Restart {}, and make it remove the watches that it no longer needs. {}", client,
-                     report.watches->bytes > used_bytes / 2
-                         ? "If it needs them all, raise paddock.maxMemoryMiB and the container's limit."
-                         : for_data);
+  return fmt::format(
+      "Restart {}, and make it remove the watches that it no longer needs. {}", client,
+      report.watches->bytes > used_bytes / 2
+          ? "If it needs them all, raise paddock.maxMemoryMiB and the memory of the container or "
+            "machine."
+          : for_data);
 }
 
 void add_slow_disk(const ServerReport& report, const ServerReport::SlowDisk& disk,
@@ -62,8 +64,9 @@ void add_slow_disk(const ServerReport& report, const ServerReport::SlowDisk& dis
 void check_memory(const ServerReport& report, const ServerFindings& out) {
   const std::string remedy = memory_remedy(
       report, report.memory ? report.memory->used_bytes : 0,
-      "Delete nodes, delete and compact etcd keys, or raise the limit: the lower of paddock.maxMemoryMiB and "
-      "the container's.");
+      "Delete nodes, delete and compact etcd keys, or give the server more memory. Its limit is the memory "
+      "of the machine, or paddock.maxMemoryMiB if that is set, and at most the container's limit. With "
+      "paddock.maxMemoryMiB=0 it accepts these writes until the kernel kills it.");
   if (report.is_memory_full) {
     return out.add(Condition::memory_limit, Severity::critical, "memory limit reached",
                    "has reached its memory limit, and refuses writes that add data" + watches_clause(report),

@@ -191,7 +191,7 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
     {"paddock_log_syncs", "Syncs of the transaction log."},
     {"paddock_log_tail_bytes", "Bytes of the transaction log after the checkpoint, which a restart replays."},
     {"paddock_max_buffer_raised", "1 if a setting that Apache ZooKeeper ignores raises jute.maxbuffer."},
-    {"paddock_memory_full", "1 while paddock.maxMemoryMiB makes the server refuse writes, otherwise 0."},
+    {"paddock_memory_full", "1 while the memory limit makes the server refuse writes, otherwise 0."},
     {"paddock_memory_limit_bytes", "Memory limit, 85 % of which refuses writes; 0 if there is none."},
     {"paddock_memory_socket_bytes",
      "Socket buffers that are charged to the control group; 0 without cgroup v2."},

@@ -26,8 +26,8 @@ constexpr size_t kUndoPageBytes = 512 << 10;
 constexpr int64_t kUndoEnvelopeBytes = 1024;
 constexpr std::string_view kUndoAuditName = "etcdRestore";
 constexpr std::string_view kUndoMemoryAdvice =
-    "a server is near its memory limit; paddock health names it. Raise its paddock.maxMemoryMiB or the limit "
-    "of its container, or delete keys and compact the keyspace";
+    "a server is near its memory limit; paddock health names it. Raise its paddock.maxMemoryMiB or the "
+    "memory of its container or machine, or delete keys and compact the keyspace";
 // A client that is identified by its certificate has the credential 0.
 constexpr uint64_t kUndoCredential = 1;
 

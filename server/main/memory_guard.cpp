@@ -126,8 +126,9 @@ void MemoryGuard::measure(Instant now) {
                                        static_cast<int64_t>(parts_.zookeeper.watch_bytes())};
   if (!gauge_.update(now, contents)) return;
   max_backlog_bytes_ = MemoryBudget(gauge_.enforced_limit_bytes()).disk_backlog;
+  parts_.replica.set_memory_limit(gauge_.enforced_limit_bytes());
   parts_.replica.set_short_of_memory(gauge_.refuses_growth());
-  parts_.zookeeper.limit_watches(gauge_.max_watches_per_connection(), gauge_.enforced_limit_bytes());
+  parts_.zookeeper.limit_watches(gauge_.max_watches_per_connection());
   if (parts_.history != nullptr && gauge_.must_drop_history()) parts_.history->drop_for_memory();
   share_free_memory();
   const int64_t used_bytes = gauge_.committed_bytes() + gauge_.socket_bytes() + contents.history_bytes;

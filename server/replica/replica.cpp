@@ -99,6 +99,10 @@ void Replica::set_short_of_memory(bool is_short) {
   core_->server.is_short_of_memory = is_short;
 }
 
+void Replica::set_memory_limit(int64_t bytes) {
+  core_->server.memory_limit_bytes = bytes;
+}
+
 bool Replica::compact_tree() {
   return core_->machine.compact(
       [this](znode::NodeIndex node, const char* old_data) { core_->front_ends.data_moved(node, old_data); });

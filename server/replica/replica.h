@@ -79,6 +79,7 @@ class Replica {
   // Rounds up to this one are complete (SessionHost::start_read_round()).
   uint64_t last_read_round() const;
   void set_short_of_memory(bool is_short);
+  void set_memory_limit(int64_t bytes);
   // While it is set, the writes of this server's clients wait, and a leader proposes none of other servers.
   // Sessions still begin and end.
   void delay_writes(bool delays, Now now);

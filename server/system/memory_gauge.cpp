@@ -17,8 +17,8 @@ using memory_levels::bytes_at;
 constexpr int64_t kMeasurementIntervalMs = 100;
 constexpr int64_t kMeasurementsPerLimit = 256;  // while the contents change
 constexpr int64_t kMinMeasuredBytes = 256 << 10;
-// The limit of a running container can change.
-constexpr int64_t kGroupReadingIntervalMs = 5'000;
+// A running container or virtual machine can be resized.
+constexpr int64_t kLimitReadingIntervalMs = 5'000;
 constexpr int64_t kMinTrimPauseMs = 250;
 // The time of a trim can include a pause of the process.
 constexpr int64_t kMaxTrimPauseMs = 10'000;
@@ -32,15 +32,19 @@ constexpr size_t kFewWatches = 10;  // enough for locks and elections
 
 }  // namespace
 
-int64_t enforced_memory_limit(int64_t configured_bytes, int64_t group_bytes) {
-  const int64_t lower = std::min(configured_bytes, group_bytes);
+int64_t enforced_memory_limit(int64_t configured_bytes, int64_t group_bytes, int64_t machine_bytes) {
+  const int64_t lower =
+      std::min(configured_bytes == INT64_MAX ? machine_bytes : configured_bytes, group_bytes);
   return lower == INT64_MAX ? 0 : lower;
 }
 
 MemoryGauge::Process MemoryGauge::this_process() {
-  return {anonymous_bytes,  [] { return control_group_memory_limit(); },
-          trim_memory,      [] { return now().monotonic; },
-          machine_memory(), [] { return control_group_socket_bytes(); }};
+  return {anonymous_bytes,
+          [] { return control_group_memory_limit(); },
+          trim_memory,
+          [] { return now().monotonic; },
+          [] { return machine_memory(); },
+          [] { return control_group_socket_bytes(); }};
 }
 
 MemoryGauge::MemoryGauge(Process process) : process_(std::move(process)) {}
@@ -61,15 +65,14 @@ bool MemoryGauge::is_due(Instant now, const Contents& contents) const {
 
 bool MemoryGauge::update(Instant now, const Contents& contents) {
   if (!is_due(now, contents)) return false;
-  if (now >= next_group_reading_) {
-    next_group_reading_ = now.plus_ms(kGroupReadingIntervalMs);
+  if (now >= next_limit_reading_) {
+    next_limit_reading_ = now.plus_ms(kLimitReadingIntervalMs);
     group_limit_ = process_.group_limit();
+    machine_bytes_ = process_.machine_bytes();
   }
   next_measurement_ = now.plus_ms(kMeasurementIntervalMs);
   written_bytes_ = 0;
-  const bool is_configured = configured_limit_ > 0 && configured_limit_ < INT64_MAX;
-  const int64_t fallback = contents.has_keyspace ? process_.machine_bytes : INT64_MAX;
-  limit_ = std::min(group_limit_, is_configured ? configured_limit_ : fallback);
+  limit_ = enforced_limit_bytes() > 0 ? enforced_limit_bytes() : group_limit_;
   peak_watch_bytes_ = std::max(peak_watch_bytes_, contents.watch_bytes);
   if (has_freed_watches(now, contents)) trim(now, contents);
   if (limit_ == INT64_MAX) {
@@ -126,7 +129,7 @@ bool MemoryGauge::wants_trim(Instant now) const {
 }
 
 int64_t MemoryGauge::enforced_limit_bytes() const {
-  return enforced_memory_limit(configured_limit_, group_limit_);
+  return enforced_memory_limit(configured_limit_, group_limit_, machine_bytes_);
 }
 
 bool MemoryGauge::is_too_full() const {

@@ -1,8 +1,7 @@
 // MemoryGauge measures the memory of the process against its limit, and decides what may still grow. The
-// limit is the lower of paddock.maxMemoryMiB and that of the control groups. Without the setting, a server
-// with an etcd keyspace is also limited by the machine's memory, because the quota does not bound memory.
-// Only this process's anonymous memory counts: the usage of a control group includes file caches, and that of
-// an outer group includes other programs.
+// limit is the lower of paddock.maxMemoryMiB and that of the control groups. Without the setting, the
+// machine's memory takes its place. Only this process's anonymous memory counts: the usage of a control group
+// includes file caches, and that of an outer group includes other programs.
 //
 // *Data* is all of that memory except the changes that wait for the history's disk. The history can give its
 // memory up, so it is never the reason why a write is refused.
@@ -24,8 +23,9 @@
 
 namespace paddock {
 
-// The lower of the two, or 0 if neither is a limit or the setting is 0. INT64_MAX stands for a missing one.
-int64_t enforced_memory_limit(int64_t configured_bytes, int64_t group_bytes);
+// The limit as defined above, or 0 if there is none or the setting is 0. INT64_MAX stands for a missing size.
+int64_t enforced_memory_limit(int64_t configured_bytes, int64_t group_bytes,
+                              int64_t machine_bytes = INT64_MAX);
 
 class MemoryGauge {
  public:
@@ -34,7 +34,7 @@ class MemoryGauge {
     std::function<int64_t()> group_limit;  // INT64_MAX: none
     std::function<void()> trim;            // returns freed memory to the operating system
     std::function<Instant()> clock;
-    int64_t machine_bytes = INT64_MAX;
+    std::function<int64_t()> machine_bytes;                             // INT64_MAX: not known
     std::function<int64_t()> socket_bytes = [] { return int64_t{0}; };  // of the control group
   };
   static Process this_process();
@@ -84,6 +84,7 @@ class MemoryGauge {
   const Process process_;
   int64_t configured_limit_ = 0;
   int64_t group_limit_ = INT64_MAX;
+  int64_t machine_bytes_ = INT64_MAX;
   int64_t limit_ = 0;
   int64_t used_bytes_ = 0;
   int64_t socket_bytes_ = 0;
@@ -93,7 +94,7 @@ class MemoryGauge {
   int64_t peak_watch_bytes_ = 0;  // likewise
   bool refuses_growth_ = false;
   Instant next_measurement_;
-  Instant next_group_reading_;
+  Instant next_limit_reading_;
   Instant next_socket_reading_;
   Instant next_trim_;
 };

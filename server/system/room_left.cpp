@@ -125,7 +125,8 @@ int64_t control_group_socket_bytes(const std::string& root) {
 }
 
 int64_t machine_memory(const std::string& root) {
-  return meminfo_bytes(root, "MemTotal:");
+  const int64_t bytes = meminfo_bytes(root, "MemTotal:");
+  return bytes >= kSmallestLimit ? bytes : INT64_MAX;
 }
 
 std::optional<uint64_t> disk_left(const std::string& directory) {

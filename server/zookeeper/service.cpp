@@ -231,8 +231,9 @@ struct Service::Impl final : replica::SessionFrontEnd {
 
   ConnectHandshake handshake{
       {host, options, sessions, clients, replies, maintenance, counters, remarks, refusals}, random, started};
-  ReadPath reads{{options, state, sessions, clients, replies, watches, notifier, observation, counters,
-                  remarks, refusals, maintenance, past_reads, operator_questions, keeper, outdated}};
+  ReadPath reads{{options, server, state, sessions, clients, replies, watches, notifier, observation,
+                  counters, remarks, refusals, maintenance, past_reads, operator_questions, keeper,
+                  outdated}};
   LinearizableReads linearizable_reads{host, clients, reads};
   GrowthFilter growth{state, server, options.limits};
   RequestPath requests{{host, server, state, options, sessions, gate, authentication, clients, replies, reads,
@@ -363,8 +364,8 @@ std::optional<Watcher> Service::largest_watcher() const {
   return impl_->reads.largest_watcher();
 }
 
-void Service::limit_watches(size_t per_connection, int64_t memory_limit_bytes) {
-  impl_->reads.limit_watches(per_connection, memory_limit_bytes);
+void Service::limit_watches(size_t per_connection) {
+  impl_->reads.limit_watches(per_connection);
 }
 
 bool Service::is_keeper_client(ConnectionId connection) const {

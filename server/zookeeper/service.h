@@ -82,8 +82,8 @@ class Service {
   size_t watch_bytes() const;
   std::optional<Watcher> largest_watcher() const;
   // Memory is short, so a connection that holds this many watches gets no new one. It can still restore its
-  // watches after a reconnect. SIZE_MAX ends that. A refusal logs `memory_limit_bytes`.
-  void limit_watches(size_t per_connection, int64_t memory_limit_bytes);
+  // watches after a reconnect. SIZE_MAX ends that.
+  void limit_watches(size_t per_connection);
   // Whether the connection may send a multiRead above jute.maxbuffer.
   bool is_keeper_client(ConnectionId connection) const;
   // Whether a frame of `bytes` fits the budget for large requests.

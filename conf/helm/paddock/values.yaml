@@ -24,6 +24,7 @@ global: {}
 
 # limits.memory also sets paddock.maxMemoryMiB, unless extraConfig does. A limit from a LimitRange applies too.
 # From 85 % of it, servers refuse writes that add data; paddock.maxMemoryMiB=0 in extraConfig turns that off.
+# Without a limit, the node's memory counts, so other pods can leave a server too little.
 resources:
   requests: {cpu: 250m, memory: 512Mi}
 

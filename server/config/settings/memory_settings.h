@@ -1,4 +1,6 @@
-// Sizes a server's queues for paddock.maxMemoryMiB (server/system/memory_budget.h).
+// Sizes a server's queues for paddock.maxMemoryMiB (server/system/memory_budget.h), or for the limit of its
+// control group. The machine's memory does not count here: capped sockets and turns for large requests cost
+// writes of 500 KB 1.4 times the CPU, which only a server with a chosen limit should pay.
 #pragma once
 
 #include "server/config/settings/settings.h"

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "server/admin/service/audit_log.h"
@@ -15,6 +16,7 @@
 #include "server/startup/start_checks.h"
 #include "server/startup/stored_members.h"
 #include "server/system/build_features.h"
+#include "server/system/memory_gauge.h"
 #include "server/system/process.h"
 #include "server/system/room_left.h"
 
@@ -63,19 +65,28 @@ void add_address(std::string& text, const char* key, const char* address_key, co
     text += fmt::format("{}={}\n{}={}\n", key, port, address_key, host.empty() ? "0.0.0.0" : host);
 }
 
+int64_t memory_limit(const Settings& settings) {
+  return enforced_memory_limit(settings.configured_memory_bytes, control_group_memory_limit(),
+                               machine_memory());
+}
+
 // The server may run in another control group than this command, as a service does.
 std::string memory_advice(const Settings& settings) {
   const int64_t group = control_group_memory_limit();
+  const int64_t available = std::min(group, machine_memory());
   const int64_t configured = settings.configured_memory_bytes;
-  if (group == INT64_MAX || (configured > 0 && configured <= group)) return {};
-  if (configured == 0) {
-    return fmt::format(
-        "advice: paddock.maxMemoryMiB: with 0, the kernel kills the server at this control group's limit of "
-        "{} MiB: remove the setting to refuse writes before that\n",
-        group >> 20);
+  if (available == INT64_MAX || (configured > 0 && configured <= available)) return {};
+  const std::string bound =
+      fmt::format("this {} of {} MiB", available == group ? "control group's limit" : "machine's memory",
+                  available >> 20);
+  if (memory_limit(settings) == available) {
+    return fmt::format("paddock.maxMemoryMiB: {}, so {} applies\n",
+                       configured == INT64_MAX ? "not set" : "too high", bound);
   }
-  return fmt::format("paddock.maxMemoryMiB: {}, so this control group's limit of {} MiB applies\n",
-                     configured == INT64_MAX ? "not set" : "too high", group >> 20);
+  return fmt::format(
+      "advice: paddock.maxMemoryMiB: with {}, the kernel kills the server at {}: remove the setting to "
+      "refuse writes before that\n",
+      configured >> 20, bound);
 }
 
 std::string effective_settings(const config::Config& config, const Settings& settings) {
@@ -85,7 +96,7 @@ std::string effective_settings(const config::Config& config, const Settings& set
   add_address(text, "secureClientPort", "secureClientPortAddress", config.secure_client_port_address,
               config.secure_client_port);
   text += fmt::format("tickTime={}\nmaxClientCnxns={}\n", config.tick_ms, config.max_client_connections);
-  if (const int64_t limit = settings.zookeeper.limits.memory_bytes; limit > 0)
+  if (const int64_t limit = memory_limit(settings); limit > 0)
     text += fmt::format("paddock.maxMemoryMiB={}\n", limit >> 20);
   if (admin.commands)
     add_address(text, "admin.serverPort", "admin.serverAddress", admin.commands->address,

@@ -54,11 +54,12 @@ struct ServerState {
   bool has_extended_multi = false;  // that leader is known to prepare ClickHouse Keeper's writes
   bool is_restoring = false;        // the tree is neither the old one nor the snapshot's
   bool is_drained = false;          // `paddock drain` wants clients to use other servers
-  bool is_short_of_memory = false;  // paddock.maxMemoryMiB: refuse writes that add data
+  bool is_short_of_memory = false;  // near memory_limit_bytes: refuse writes that add data
   bool is_state_suspect = false;    // the tree may be wrong: serve no client
   // Refuse writes that add data, because the disk of that server and perhaps of others is nearly full.
   std::optional<ServerId> full_disk = {};
-  bool is_unverified = false;  // it serves, but is not ready (zab::EngineStatus)
+  bool is_unverified = false;      // it serves, but is not ready (zab::EngineStatus)
+  int64_t memory_limit_bytes = 0;  // MemoryGauge::enforced_limit_bytes(); 0: none
   friend bool operator==(const ServerState&, const ServerState&) = default;
 };
 

@@ -51,8 +51,8 @@ struct ClientLimits {
   int64_t identities = 0;     // of a connection; a further one gets AUTHFAILED
   int64_t auth_failures = 0;  // of an address in a minute; further attempts are refused
   int64_t sessions = 0;       // of the ensemble, as far as this server knows
-  // Of this process. From 85 %, only small writes pass (requests/growth_filter.h), and only a reserve of
-  // sessions may begin.
+  // The limit for which the queues are sized (server/config/settings/memory_settings.h). Refusals follow
+  // ServerState::memory_limit_bytes instead.
   int64_t memory_bytes = 0;
   // The free space below which a disk counts as full. 0: no reserve. Nothing: it follows the size of the
   // disk.

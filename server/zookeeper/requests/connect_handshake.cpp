@@ -114,7 +114,7 @@ std::optional<ExceededLimit> ConnectHandshake::limit_on_new_session(const Client
     sessions_at_shortage_ = sessions;
   } else if (sessions >= *sessions_at_shortage_ +
                              (connection.is_operator ? kOperatorReserveSessions : kReserveSessions)) {
-    return ExceededLimit{OwnLimit::memory, parts_.options.limits.memory_bytes >> 20};
+    return ExceededLimit{OwnLimit::memory, parts_.host.server().memory_limit_bytes >> 20};
   }
   const int64_t limit = parts_.options.limits.sessions;
   if (limit == 0 || sessions < static_cast<size_t>(limit)) return std::nullopt;

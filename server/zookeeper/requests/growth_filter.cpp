@@ -145,7 +145,8 @@ int64_t GrowthFilter::half_budget_bytes() const {
   int64_t bytes = kMaxHalfBudgetBytes;
   if (server_.full_disk && free_disk_bytes_)
     bytes = std::min(bytes, static_cast<int64_t>(store::kSmallWriteShare.of(free_disk_bytes_)));
-  if (server_.is_short_of_memory) bytes = std::min(bytes, limits_.memory_bytes / kMemoryBytesPerBudgetByte);
+  if (server_.is_short_of_memory)
+    bytes = std::min(bytes, server_.memory_limit_bytes / kMemoryBytesPerBudgetByte);
   return std::max(bytes, kMinHalfBudgetBytes);
 }
 
@@ -153,7 +154,7 @@ std::optional<znode::ExceededLimit> GrowthFilter::admit_in_shortage(const Write&
   if (!grows(write.type, write.body)) return std::nullopt;
   const std::optional<int64_t> reserve = limits_.disk_reserve_bytes;
   const znode::ExceededLimit disk{znode::OwnLimit::disk_reserve, reserve ? *reserve >> 20 : -1};
-  const znode::ExceededLimit memory{znode::OwnLimit::memory, limits_.memory_bytes >> 20};
+  const znode::ExceededLimit memory{znode::OwnLimit::memory, server_.memory_limit_bytes >> 20};
   if (!budget_) budget_.emplace(state_, half_budget_bytes());
 
   const WriteSizes sizes(state_, *budget_, write);

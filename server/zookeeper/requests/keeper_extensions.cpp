@@ -109,7 +109,7 @@ void KeeperExtensions::preserve_streams(const txn::Txn& txn) {
     });
     if (oldest == nullptr) return;
     parts_.refusals.report(max_copied_bytes < kCopiedValuesFactor * max_bytes
-                               ? ExceededLimit{OwnLimit::memory, parts_.options.limits.memory_bytes >> 20}
+                               ? ExceededLimit{OwnLimit::memory, parts_.server.memory_limit_bytes >> 20}
                                : ExceededLimit{OwnLimit::response_bytes, static_cast<int64_t>(max_bytes)},
                            oldest->address());
     parts_.clients.close(*oldest);

@@ -174,7 +174,7 @@ std::optional<ExceededLimit> ReadPath::exceeded_limit(const ClientConnection& co
     return ExceededLimit{OwnLimit::watches, limits.all_watches};
   // A refused setWatches closes the connection, so its client would reconnect forever.
   if (!restores_watches(request.type) && watch_weight(connection) >= max_watches_for_memory_)
-    return ExceededLimit{OwnLimit::memory, memory_limit_bytes_ >> 20};
+    return ExceededLimit{OwnLimit::memory, parts_.server.memory_limit_bytes >> 20};
   return std::nullopt;
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/replica/api/front_end.h"
 #include "server/zookeeper/api/status.h"
 #include "server/zookeeper/connections/notifier.h"
 #include "server/zookeeper/connections/refusals.h"
@@ -24,6 +25,7 @@ class ReadPath {
   // All must outlive the path.
   struct Parts {
     const Options& options;
+    const replica::ServerState& server;
     const znode::State& state;
     Sessions& sessions;
     ClientTable& clients;
@@ -64,10 +66,7 @@ class ReadPath {
   size_t cache_bytes() const { return child_lists_.bytes(); }
   void limit_cache(size_t bytes) { child_lists_.set_limit(parts_.state.tree(), bytes); }
   // As Service::limit_watches().
-  void limit_watches(size_t per_connection, int64_t memory_limit_bytes) {
-    max_watches_for_memory_ = per_connection;
-    memory_limit_bytes_ = memory_limit_bytes;
-  }
+  void limit_watches(size_t per_connection) { max_watches_for_memory_ = per_connection; }
   // As Service::largest_watcher().
   std::optional<Watcher> largest_watcher() const;
 
@@ -85,7 +84,6 @@ class ReadPath {
   const Parts parts_;
   znode::ChildLists child_lists_;
   size_t max_watches_for_memory_ = SIZE_MAX;
-  int64_t memory_limit_bytes_ = 0;
   std::string late_body_;  // of a response that events must precede
 };
 

@@ -26,6 +26,7 @@ struct GaugedProcess {
   int64_t other = 0;
   int64_t freed = 0;
   int64_t group_limit = INT64_MAX;
+  int64_t machine_bytes = 400 * kUnit;
   bool has_keyspace = false;
   int readings = 0;
   int trims = 0;
@@ -41,7 +42,8 @@ struct GaugedProcess {
                        freed = 0;
                        now = now.plus_ms(trim_ms);
                      },
-                     [this] { return now; }, 400 * kUnit, [this] { return sockets * kUnit; }}};
+                     [this] { return now; }, [this] { return machine_bytes; },
+                     [this] { return sockets * kUnit; }}};
 };
 
 }  // namespace
@@ -157,24 +159,41 @@ TEST_CASE("a control group's limit applies unless the setting is lower, and foll
   CHECK_FALSE(process.gauge.refuses_growth());
 }
 
-TEST_CASE("without another limit, the machine's memory limits an etcd keyspace and no ZooKeeper write") {
+TEST_CASE(
+    "without the setting, the machine's memory applies unless the group has less, and follows a resize") {
   GaugedProcess process;
-  process.gauge.set_configured_limit(GENERATE(int64_t{INT64_MAX}, int64_t{0}));
+  process.gauge.set_configured_limit(INT64_MAX);
+  process.group_limit = GENERATE(int64_t{INT64_MAX}, 1000 * GaugedProcess::kUnit);
+  process.has_keyspace = GENERATE(false, true);
+  process.tree = 339;
+  process.update();
+  CHECK(process.gauge.limit_bytes() == process.machine_bytes);
+  CHECK(process.gauge.enforced_limit_bytes() == process.machine_bytes);
+  CHECK_FALSE(process.gauge.refuses_growth());
+  process.tree = 341;
+  process.update();
+  CHECK(process.gauge.refuses_growth());
+  process.machine_bytes *= 2;
+  process.update(5000);
+  CHECK(process.gauge.enforced_limit_bytes() == process.machine_bytes);
+  CHECK_FALSE(process.gauge.refuses_growth());
+}
+
+TEST_CASE("the setting replaces the machine's memory") {
+  GaugedProcess process;
+  process.gauge.set_configured_limit(800 * GaugedProcess::kUnit);
   process.tree = 390;
   process.update();
-  CHECK(process.gauge.limit_bytes() == 0);
-  process.has_keyspace = true;
-  process.update(100);
-  CHECK(process.gauge.limit_bytes() == 400 * GaugedProcess::kUnit);
-  CHECK_FALSE(process.gauge.refuses_growth());
-  process.gauge.set_configured_limit(800 * GaugedProcess::kUnit);
-  process.update();
   CHECK(process.gauge.limit_bytes() == 800 * GaugedProcess::kUnit);
+  CHECK_FALSE(process.gauge.refuses_growth());
 }
 
 TEST_CASE("without a limit nothing is measured or bounded") {
   GaugedProcess process;
-  process.gauge.set_configured_limit(0);
+  const bool is_turned_off = GENERATE(true, false);
+  process.gauge.set_configured_limit(is_turned_off ? 0 : INT64_MAX);
+  if (!is_turned_off) process.machine_bytes = INT64_MAX;
+  process.has_keyspace = GENERATE(false, true);
   process.tree = process.history = 1000;
   process.update();
   CHECK(process.gauge.history_room(process.history * GaugedProcess::kUnit) == SIZE_MAX);
@@ -238,7 +257,7 @@ TEST_CASE("new watches make a measurement due") {
 
 TEST_CASE("the memory of many watches is returned once, even without a limit") {
   GaugedProcess process;
-  process.gauge.set_configured_limit(INT64_MAX);
+  process.gauge.set_configured_limit(0);
   process.watches = 50;
   process.update();
   process.watches = 45;

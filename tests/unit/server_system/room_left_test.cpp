@@ -72,6 +72,14 @@ TEST_CASE("an impossible amount of memory limits nothing") {
   CHECK(control_group_memory_limit(container.root.path()) == INT64_MAX);
 }
 
+TEST_CASE("an impossible size of the machine limits nothing") {
+  const Container container(false);
+  const std::string text = GENERATE(as<std::string>(), "", "0", "1", "-1", "9223372036854771712");
+  CAPTURE(text);
+  container.root.write("proc/meminfo", "MemTotal: " + text + " kB\n");
+  CHECK(machine_memory(container.root.path()) == INT64_MAX);
+}
+
 TEST_CASE("a control group file that opens but cannot be read counts as missing") {
   const Container container(GENERATE(true, false));
   const std::string details = container.root.at(container.group + "memory.stat");
