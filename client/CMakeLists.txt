@@ -8,7 +8,7 @@ paddock_room(client/four_letter PCH paddock_pch_asio LINKS client protocol/repor
 paddock_room(client/cli PCH paddock_pch_asio LINKS client protocol/base protocol/config)
 paddock_large_units(client client_recipes)
 # In no header, so of no concern to those who install it.
-target_link_libraries(client_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+target_link_libraries(client_recipes PRIVATE protocol_json)
 
 include(PaddockSharedLibrary)
 paddock_shared_library(client_recipes client_cli)

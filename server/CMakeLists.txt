@@ -95,6 +95,9 @@ paddock_room(server/admin/service PCH paddock_pch_asio
   LINKS client_four_letter server/admin server/config/settings server/console server/etcd server/http server/logging server/recovery server/replica server/store server/system
   server/zookeeper)
 paddock_large_units(server_admin_service)
+foreach(target server_admin server_admin_service server_console)
+  target_link_libraries(${target} PRIVATE protocol_json)
+endforeach()
 paddock_headers(server/main front_end_port.h LINKS server/admin server/config/settings)
 paddock_room(server/etcd_adapter PCH paddock_pch_asio LINKS server/admin/service server/etcd server/etcd/port server/main/front_end_port)
 

@@ -4,20 +4,19 @@
 
 #include <boost/asio/ip/host_name.hpp>
 #include <charconv>
-#include <nlohmann/json.hpp>
 
 #include "client/helpers.h"
 #include "client/pipelined_reads.h"
-#include "client/recipes/json_limits.h"
 #include "client/recipes/lock.h"
 #include "client/recipes/naming.h"
+#include "protocol/json/document.h"
+#include "protocol/json/unicode.h"
 
 namespace paddock::recipes {
 namespace {
 
 using client::NodeData;
-// The kind that the other recipes use: a second kind would have its parser compiled, too.
-using Json = nlohmann::ordered_json;
+using Json = json::Document;
 using Term = LeaseTerm;
 
 constexpr int64_t kVersion = 1;
@@ -93,8 +92,7 @@ Async<Outcome<NodeData>> read_holder(ClientPtr zk, std::string path, Limits limi
 }  // namespace
 
 std::optional<LeaseRecord> parse_lease(std::string_view data) {
-  if (json_excess(data)) return std::nullopt;
-  const Json record = Json::parse(data, nullptr, false);
+  const Json record = json::read_or_null(data);  // a replaced character could make two holders equal
   if (!record.is_object()) return std::nullopt;
   const auto version = record.find("version"), holder = record.find("holder"), end = record.find("end");
   if (version == record.end() || !version->is_number_integer()) return std::nullopt;
@@ -111,7 +109,7 @@ std::optional<LeaseRecord> parse_lease(std::string_view data) {
 }
 
 std::string format_lease(const LeaseRecord& record) {
-  const std::string holder = Json(record.holder).dump(-1, ' ', true, Json::error_handler_t::replace);
+  const std::string holder = json::write_string(record.holder, {.is_ascii = true});
   return fmt::format(R"({{"version": {}, "holder": {}, "end": "{}"}})", record.version, holder,
                      format_time(record.end));
 }
@@ -124,6 +122,8 @@ Lease::Lease(ClientPtr zk, std::string path, int64_t duration_ms, LeaseOptions o
 
 Async<Outcome<Term>> Lease::obtain(Limits limits) {
   if (duration_ms_ < 0 || duration_ms_ > kLongestMs) co_return Outcome<Term>{ErrorCode::bad_arguments, {}};
+  // The record would name another holder.
+  if (!json::is_utf8(options_.identifier)) co_return Outcome<Term>{ErrorCode::bad_arguments, {}};
   LockOptions who;
   who.identifier = options_.identifier;
   Lock guard(zk_, path_, who);

@@ -66,7 +66,8 @@ class Lease {
   Lease(ClientPtr zk, std::string path, int64_t duration_ms, LeaseOptions options = LeaseOptions());
 
   // Takes it from now on for the duration if it is free, over or held under our identifier already.
-  // bad_arguments: a negative duration, or one of more than a thousand years.
+  // bad_arguments: a negative duration, one of more than a thousand years, or an identifier that is not
+  // UTF-8.
   Async<Outcome<LeaseTerm>> obtain(Limits limits = {});
   // Ends it, if it is ours, before its time.
   Async<Outcome<Nothing>> give_back(Limits limits = {});

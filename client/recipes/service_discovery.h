@@ -2,7 +2,7 @@
 // (service_instance.h). Registering is service_registration.h; for one who asks again and again there is
 // service_provider.h.
 //
-// Nodes that hold no instance, or none that may be read (json_limits.h), are passed over; who wants to know
+// Nodes that hold no instance, or none that may be read (read_instance()), are passed over; who wants to know
 // hears of them. A base or a name that nobody has made yet has nobody in it.
 //
 // Thread rule: the client's executor.

@@ -4,17 +4,16 @@
 #include <array>
 #include <chrono>
 #include <limits>
-#include <nlohmann/json.hpp>
 
 #include "client/helpers.h"
-#include "client/recipes/json_limits.h"
+#include "protocol/json/document.h"
 #include "protocol/services/instance_fields.h"
 
 namespace paddock::recipes {
 namespace {
 
 // Keeps the order of the members: that of a payload is the writer's.
-using Json = nlohmann::ordered_json;
+using Json = json::Document;
 
 struct TypeName {
   ServiceType type;
@@ -30,10 +29,6 @@ constexpr std::array<TypeName, 4> kTypes = {
 const TypeName& name_of(ServiceType type) {
   return *std::find_if(kTypes.begin(), kTypes.end(),
                        [&](const TypeName& known) { return known.type == type; });
-}
-
-std::string dump(const Json& value) {
-  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
 // Spring Cloud ZooKeeper ignores "enabled". Payloads of other classes may have no place for a status.
@@ -100,7 +95,8 @@ std::optional<ServiceInstance> parse_instance(std::string_view data) {
 }
 
 Result<ServiceInstance> read_instance(std::string_view data) {
-  if (const auto excess = json_excess(data)) return Fault{*excess};
+  const auto error = json::find_error(data, {.broken_text = json::BrokenText::replace});
+  if (error && error->kind == json::Error::Kind::limit) return Fault{error->cause};
   const auto fields = services::parse_instance_fields(data);
   if (!fields) return make_fault("it is not a JSON object");
   if (!fields->name || !fields->id) return make_fault("it has no name, or no id");
@@ -126,9 +122,9 @@ Result<ServiceInstance> read_instance(std::string_view data) {
 }
 
 std::optional<std::string> format_instance(const ServiceInstance& instance) {
-  if (json_excess(instance.payload)) return std::nullopt;
-  Json payload = Json::parse(instance.payload, nullptr, false);
-  if (payload.is_discarded()) return std::nullopt;
+  Result<Json> given = json::read(instance.payload);
+  if (!given) return std::nullopt;
+  Json& payload = *given;
   if (!instance.enabled) take_out_of_service(payload);
   Json object;
   object["name"] = instance.name;
@@ -141,7 +137,7 @@ std::optional<std::string> format_instance(const ServiceInstance& instance) {
   object["serviceType"] = name_of(instance.type).name;
   object["uriSpec"] = as_json(instance.uri_spec);
   if (!instance.enabled) object["enabled"] = false;
-  return dump(object);
+  return json::write(object);
 }
 
 std::optional<std::string> format_disabled_instance(const ServiceInstance& instance,
@@ -156,10 +152,10 @@ std::optional<std::string> format_disabled_instance(const ServiceInstance& insta
 std::optional<std::string> tagged_payload(const std::vector<std::string>& tags,
                                           const std::map<std::string, std::string>& metadata,
                                           const std::string& payload) {
-  if (json_excess(payload)) return std::nullopt;
-  Json object = Json::parse(payload, nullptr, false);
-  if (object.is_discarded()) return std::nullopt;
-  if (tags.empty() && metadata.empty()) return dump(object);
+  Result<Json> given = json::read(payload);
+  if (!given) return std::nullopt;
+  Json& object = *given;
+  if (tags.empty() && metadata.empty()) return json::write(object);
   if (object.is_null()) object["@class"] = "java.util.LinkedHashMap";  // Curator needs the class of a payload
   if (!object.is_object()) return std::nullopt;
   for (const std::string& tag : tags) {
@@ -172,11 +168,11 @@ std::optional<std::string> tagged_payload(const std::vector<std::string>& tags,
     if (!map.is_null() && !map.is_object()) return std::nullopt;
     map[key] = value;
   }
-  return dump(object);
+  return json::write(object);
 }
 
 std::string json_text(const std::string& text) {
-  return dump(Json(text));
+  return json::write_string(text);
 }
 
 }  // namespace paddock::recipes

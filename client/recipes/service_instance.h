@@ -58,7 +58,8 @@ struct ServiceInstance {
 // An instance of that name with a new id, registered now.
 ServiceInstance make_service_instance(std::string name, std::string address, int32_t port);
 
-// What a node holds. The fault says why it is none, or none that may be read (json_limits.h).
+// What a node holds. The fault says why it is none, or none that may be read: it has more than
+// 1 MiB, 100 levels of nesting, or 5,000 members in one object.
 Result<ServiceInstance> read_instance(std::string_view data);
 // Nothing if `data` is none.
 std::optional<ServiceInstance> parse_instance(std::string_view data);

@@ -7,7 +7,7 @@
 //   if (!call(*instance)) web.note_error(*instance);
 //
 // The copy is a TreeCache: without a server it stays as it was last. Nodes that hold no instance, or none
-// that may be read (json_limits.h), are passed over.
+// that may be read (read_instance()), are passed over.
 //
 // Thread rule: the client's executor.
 #pragma once

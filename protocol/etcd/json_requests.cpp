@@ -3,13 +3,14 @@
 #include <cmath>
 #include <cstdlib>
 #include <limits>
-#include <nlohmann/json.hpp>
 #include <protozero/buffer_string.hpp>
 #include <protozero/varint.hpp>
 
 #include "protocol/etcd/codec.h"
 #include "protocol/etcd/json.h"
 #include "protocol/etcd/message_types.h"
+#include "protocol/json/document.h"
+#include "protocol/json/events.h"
 
 namespace paddock::etcd {
 namespace {
@@ -65,29 +66,29 @@ std::optional<JsonInteger> parse_json_integer(const std::string& text) {
   return integer;
 }
 
-// Writes protobuf while nlohmann's parser reports the tokens, so no document is built.
-class RequestWriter {
+// Writes protobuf while the parser reports the tokens, so no document is built.
+class RequestWriter final : public json::Handler {
  public:
   explicit RequestWriter(const MessageType& type) : root_(type) {}
 
   std::string bytes;
   std::string error;
 
-  bool null() { return is_ignored() || (!levels_.empty() && !levels_.back().in_array) || invalid(); }
+  bool null() override { return is_ignored() || (!levels_.empty() && !levels_.back().in_array) || invalid(); }
 
-  bool boolean(bool value) {
+  bool boolean(bool value) override {
     if (is_ignored()) return true;
     return accepts(FieldKind::boolean) ? write_varint(value ? 1 : 0) : invalid();
   }
 
-  bool number_integer(int64_t value) {
+  bool number_integer(int64_t value) override {
     const auto bits = static_cast<uint64_t>(value);
     return integer(JsonInteger{value < 0, value < 0 ? 0 - bits : bits});
   }
-  bool number_unsigned(uint64_t value) { return integer(JsonInteger{false, value}); }
-  bool number_float(double, const std::string& text) { return integer(parse_json_integer(text)); }
+  bool number_unsigned(uint64_t value) override { return integer(JsonInteger{false, value}); }
+  bool number_float(double, const std::string& text) override { return integer(parse_json_integer(text)); }
 
-  bool string(std::string& text) {
+  bool string(std::string& text) override {
     if (is_ignored()) return true;
     if (accepts(FieldKind::text)) return write_bytes(text);
     if (accepts(FieldKind::bytes)) {
@@ -103,9 +104,7 @@ class RequestWriter {
     return integer(parse_json_integer(text));
   }
 
-  bool binary(nlohmann::json::binary_t&) { return invalid(); }
-
-  bool start_object(size_t) {
+  bool start_object() override {
     if (is_ignored()) return skip_nested();
     if (levels_.empty()) {
       levels_.push_back({&root_});
@@ -119,7 +118,7 @@ class RequestWriter {
     return true;
   }
 
-  bool end_object() {
+  bool end_object() override {
     if (skipped_depth_ != 0) return --skipped_depth_, true;
     if (levels_.size() > 1) {
       const size_t start = levels_.back().start;
@@ -131,7 +130,7 @@ class RequestWriter {
     return true;
   }
 
-  bool key(std::string& name) {
+  bool key(std::string& name) override {
     if (skipped_depth_ != 0) return true;
     Level& level = levels_.back();
     const auto& fields = level.type->fields;
@@ -146,22 +145,17 @@ class RequestWriter {
     return true;
   }
 
-  bool start_array(size_t) {
+  bool start_array() override {
     if (is_ignored()) return skip_nested();
     if (levels_.empty() || !field()->repeated || levels_.back().in_array) return invalid();
     levels_.back().in_array = true;
     return true;
   }
 
-  bool end_array() {
+  bool end_array() override {
     if (skipped_depth_ != 0) return --skipped_depth_, true;
     levels_.back().in_array = false;
     return true;
-  }
-
-  // The library's message would repeat the input, which can be large or secret.
-  bool parse_error(size_t position, const std::string&, const nlohmann::json::exception&) {
-    return fail(fmt::format("invalid JSON at byte {}", position));
   }
 
  private:
@@ -254,13 +248,17 @@ constexpr std::string_view kJsonBlanks = " \t\r\n";
 Result<std::string> request_from_json(Method method, std::string_view json) {
   if (json.find_first_not_of(kJsonBlanks) == std::string_view::npos) return std::string();
   RequestWriter writer(request_type(method));
-  // Like etcd, ignore what follows the object.
-  const bool strict = false;
-  if (!nlohmann::json::sax_parse(json.begin(), json.end(), &writer, nlohmann::json::input_format_t::json,
-                                 strict)) {
-    return Fault{std::move(writer.error)};
-  }
-  return std::move(writer.bytes);
+  // The caller limits the size, and the writer the depth. Text and what follows the object are read as in
+  // etcd.
+  constexpr json::Rules kRules{.max_bytes = json::kUnlimited,
+                               .max_depth = json::kUnlimited,
+                               .max_members = json::kUnlimited,
+                               .broken_text = json::BrokenText::replace,
+                               .ignores_rest = true};
+  const auto error = json::read_events(json, writer, kRules);
+  if (!error) return std::move(writer.bytes);
+  if (error->kind == json::Error::Kind::stopped_by_handler) return Fault{std::move(writer.error)};
+  return make_fault("invalid JSON at byte {}", error->offset);
 }
 
 size_t JsonSplitter::scan(std::string_view text) {
@@ -283,7 +281,7 @@ size_t JsonSplitter::scan(std::string_view text) {
 }
 
 void append_json_string(std::string& out, std::string_view text) {
-  out += nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  out += json::write_string(text);
 }
 
 }  // namespace paddock::etcd

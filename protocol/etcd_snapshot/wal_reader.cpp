@@ -10,6 +10,8 @@
 #include <protozero/pbf_reader.hpp>
 #include <set>
 
+#include "protocol/json/document.h"
+
 namespace paddock::etcd_snapshot {
 namespace {
 
@@ -108,7 +110,7 @@ void WalReader::add_entry(std::string_view entry) {
   writes.erase(std::ranges::lower_bound(writes, summary_.last_index), writes.end());
   if (!is_member_change && is_wal_write(data)) writes.push_back(summary_.last_index);
   if (!is_member_change || term != 1) return;
-  const auto json = nlohmann::json::parse(wal_bytes(data, 4));
+  const json::Document json = json::read_or_null(wal_bytes(data, 4));  // at() throws for null
   WalMember member;
   json.at("name").get_to(member.name);
   json.at("peerURLs").get_to(member.peer_urls);

@@ -5,15 +5,15 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <nlohmann/json.hpp>
 #include <string>
 
 #include "protocol/base/text.h"
+#include "protocol/json/document.h"
 
 namespace paddock::reports {
 namespace {
 
-std::optional<int64_t> number_field(const nlohmann::json& object, const char* key) {
+std::optional<int64_t> number_field(const json::Document& object, const char* key) {
   const auto found = object.find(key);
   if (found == object.end() || !found->is_number_integer()) return std::nullopt;
   return found->get<int64_t>();
@@ -156,9 +156,9 @@ DigestsByZxid parse_digests(std::string_view hash_response) {
   const auto add = [&digests](std::optional<int64_t> zxid, std::optional<int64_t> digest) {
     if (zxid && digest) digests[*zxid] = *digest;
   };
-  const auto json = nlohmann::json::parse(hash_response, nullptr, false);
+  const auto json = json::read_or_null(hash_response, json::kResponse);
   if (const auto list = json.find("digests"); list != json.end()) {
-    for (const nlohmann::json& entry : *list) add(number_field(entry, "zxid"), number_field(entry, "digest"));
+    for (const json::Document& entry : *list) add(number_field(entry, "zxid"), number_field(entry, "digest"));
     return digests;
   }
   for (const std::string_view line : split(hash_response, '\n')) {

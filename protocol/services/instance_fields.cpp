@@ -1,17 +1,22 @@
 #include "protocol/services/instance_fields.h"
 
 #include <limits>
-#include <nlohmann/json.hpp>
 #include <type_traits>
 #include <utility>
 
 #include "protocol/base/text.h"
+#include "protocol/json/document.h"
+#include "protocol/json/unicode.h"
 
 namespace paddock::services {
 namespace {
 
-// Parsing and destruction are not recursive, but copying and dumping are. Nested values are never copied.
-using Json = nlohmann::json;
+using Json = json::SortedDocument;
+
+// Reading and destruction are not recursive, and nested values are never copied, so the size is the only
+// limit that the fields need. Jackson writes half a surrogate pair as an escape.
+constexpr json::Rules kFieldRules{
+    .max_depth = json::kUnlimited, .max_members = json::kUnlimited, .broken_text = json::BrokenText::replace};
 
 // Null if the member is missing or null.
 const Json* member(const Json& object, const char* name) {
@@ -58,7 +63,7 @@ std::optional<std::vector<InstanceFields::UriPart>> uri_parts_of(const Json& spe
 }
 
 std::string scalar_text(const Json& value) {
-  return value.is_string() ? value.get<std::string>() : value.dump();
+  return value.is_string() ? value.get<std::string>() : json::write(value);
 }
 
 bool is_scalar(const Json& value) {
@@ -165,8 +170,9 @@ bool is_status_up(std::string_view status) {
 }
 
 std::optional<InstanceFields> parse_instance_fields(std::string_view data) {
-  const Json instance = Json::parse(data, nullptr, false);
-  if (!instance.is_object()) return std::nullopt;
+  const Result<Json> document = json::read_sorted(data, kFieldRules);
+  if (!document || !document->is_object()) return std::nullopt;
+  const Json& instance = *document;
   InstanceFields fields;
   const auto read = [&](const char* name, auto& field) {
     if (!read_member(instance, name, field)) fields.mistyped.insert(name);
@@ -174,6 +180,10 @@ std::optional<InstanceFields> parse_instance_fields(std::string_view data) {
   read("name", fields.name);
   read("id", fields.id);
   read("address", fields.address);
+  if (fields.address && fields.address->find(json::kReplacementCharacter) != std::string::npos) {
+    fields.address.reset();  // it is not the address that was meant
+    fields.mistyped.insert("address");
+  }
   read("port", fields.port);
   read("sslPort", fields.ssl_port);
   read("registrationTimeUTC", fields.registered_at_ms);
@@ -190,9 +200,9 @@ std::optional<InstanceFields> parse_instance_fields(std::string_view data) {
 }
 
 std::string instance_payload(std::string_view data) {
-  const auto instance = nlohmann::ordered_json::parse(data, nullptr, false);
+  const auto instance = json::read_or_null(data, {.broken_text = json::BrokenText::replace});
   const auto payload = instance.find("payload");
-  return payload == instance.end() ? "null" : payload->dump();
+  return payload == instance.end() ? "null" : json::write(*payload);
 }
 
 }  // namespace paddock::services

@@ -27,7 +27,8 @@ inline constexpr const char* kStatusKey = "instance_status";
 // Spring Cloud uses an instance whose status is empty, or UP in any case.
 bool is_status_up(std::string_view status);
 
-// A member that is missing, null or of the wrong type has no value. All strings are valid UTF-8.
+// A member that is missing, null or of the wrong type has no value. All strings are valid UTF-8: broken
+// characters become U+FFFD, and an address with one counts as mistyped.
 struct InstanceFields {
   struct UriPart {
     std::string value;
@@ -51,11 +52,11 @@ struct InstanceFields {
   std::set<std::string> mistyped;  // the JSON names of the members that have the wrong type
 };
 
-// Returns nothing if `data` is not a JSON object. Any depth of nesting is safe.
+// Returns nothing if `data` is not a JSON object of at most 1 MiB. Any depth of nesting is safe.
 std::optional<InstanceFields> parse_instance_fields(std::string_view data);
 
-// The payload as compact JSON, with its members in the writer's order; "null" if there is none. Requires: the
-// caller has limited the depth and the number of members, because this recurses and compares all names.
+// The payload as compact JSON, with its members in the writer's order; "null" if there is none, or if `data`
+// has more than 1 MiB, 100 levels of nesting, or 5,000 members in one object.
 std::string instance_payload(std::string_view data);
 
 }  // namespace paddock::services

@@ -55,7 +55,7 @@ function(paddock_embedded target)
   paddock_embedded_options(${target})
 endfunction()
 
-set(recipes protocol/services client/recipes)  # the two that need nlohmann-json
+set(recipes protocol/json protocol/services client/recipes)  # those that need nlohmann-json
 set(rooms ${PADDOCK_CLIENT_ROOMS})
 list(REMOVE_ITEM rooms ${recipes})
 if(NOT kerberos)

@@ -30,7 +30,7 @@ paddock_publish(client acl.h address_order.h blocking_changes.h blocking_client.
   transaction.h transport.h versions.h wire.h)
 paddock_publish(client/recipes background.h barrier.h bell.h blocking.h blocking_base.h blocking_data.h blocking_guard.h
   blocking_locks.h blocking_members.h check_url.h counter.h election.h group.h guard_owner.h health_check.h health_monitor.h
-  hold.h instance_picker.h issued_holds.h json_limits.h leader_latch.h lease.h line.h lock.h locking_queue.h multi_lock.h
+  hold.h instance_picker.h issued_holds.h leader_latch.h lease.h line.h lock.h locking_queue.h multi_lock.h
   naming.h own_node.h per_client.h persistent_node.h queue.h read_write_lock.h semaphore.h service_discovery.h
   service_instance.h service_provider.h service_registration.h session_heartbeat.h set_partitioner.h shared_value.h
   tree_cache.h uri_spec.h watch.h watch_end.h)

@@ -89,7 +89,7 @@ list(REMOVE_ITEM modules ${lightly_optimized} ${moderately_optimized})
 list(FILTER modules EXCLUDE REGEX "^client")
 paddock_link_first(paddockd paddock_asio ${modules})
 paddock_link_first(paddock paddock_asio client_program_bench client_session server_store znode protocol_client
-  server_http server_net server_discovery protocol_services)
+  server_http server_net server_discovery protocol_services protocol_json)
 
 # g++ and clang 14 give different linker names to some specializations of Asio's executors. A program that g++ compiles with
 # BOOST_ASIO_SEPARATE_COMPILATION needs those of g++. They are weak, because asio_impl.cpp defines the names that agree.

@@ -17,4 +17,4 @@ endfunction()
 
 # What a program with the client needs, in the order of their arrows.
 set(PADDOCK_CLIENT_ROOMS protocol/base protocol/certs protocol/errands protocol/jute protocol/client protocol/sasl protocol/gssapi
-  protocol/services client/session client client/recipes)
+  protocol/json protocol/services client/session client client/recipes)

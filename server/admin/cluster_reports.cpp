@@ -1,9 +1,12 @@
 #include "server/admin/cluster_reports.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
 #include <utility>
 
 #include "protocol/base/text.h"
+#include "protocol/json/document.h"
 #include "protocol/reports/load_ranking.h"
 #include "server/admin/server_words.h"
 
@@ -52,17 +55,18 @@ bool is_usable(const Json& reply, const std::string& command, bool is_restricted
 }
 
 Json merged_events(const std::vector<Json>& replies, const std::vector<int64_t>& servers, size_t count) {
-  std::vector<Json> events;
+  std::multimap<int64_t, Json, std::greater<>> by_time;  // a comparison must not search the members
   for (size_t i = 0; i < replies.size(); ++i) {
     for (Json event : replies[i]["events"]) {
       if (!event.is_object() || !event["time_ms"].is_number_integer()) continue;
       event["server"] = servers[i];
-      events.push_back(std::move(event));
+      const auto time_ms = event["time_ms"].get<int64_t>();
+      by_time.emplace(time_ms, std::move(event));
     }
   }
-  std::stable_sort(events.begin(), events.end(),
-                   [](const Json& a, const Json& b) { return a["time_ms"] > b["time_ms"]; });
-  events.resize(std::min(events.size(), count));
+  std::vector<Json> events;
+  for (auto next = by_time.begin(); next != by_time.end() && events.size() < count; ++next)
+    events.push_back(std::move(next->second));
   return {{"events", std::move(events)}};
 }
 
@@ -104,15 +108,17 @@ std::string request_for_peers(const ServerView& view, const std::string& command
 }
 
 Report report_for_peer(const ServerView& view, const std::string& request) {
-  const auto asked = target_of(request);
-  if (!asked) return refusal_of("the parameters must be a JSON object");
-  const Json object = Json::parse(request, nullptr, false);
+  // Not kParameters: the request has all identities of the caller.
+  const Result<Json> parsed = json::read_object("the parameters", request, json::kResponse);
+  if (!parsed) return refusal_of(parsed.fault().message);
+  const Json& object = *parsed;
+  const http::Target asked = target_in(object);
   const std::string command = string_in(object, "command", "top");
   if (command == "status") return [text = status_text(view)] { return Json{{"status", text}}; };
   if (command != "top" && command != "events")
     return refusal_of("this server does not know the command " + command);
   const Caller caller = viewer_in(object);
-  return [report = command == "top" ? report_top(view, *asked, caller) : report_events(view, *asked, caller),
+  return [report = command == "top" ? report_top(view, asked, caller) : report_events(view, asked, caller),
           is_restricted = !caller.is_trusted_peer] {
     Json reply = report();
     if (reply.contains("events")) truncate_events(reply["events"]);
@@ -125,13 +131,13 @@ Report merged_report(const ServerView& view, const std::string& request, const h
                      PeerReplies others) {
   return [own = report_for_peer(view, request), self = view.settings().server_id, request, asked,
           others = std::move(others)] {
-    const Json object = Json::parse(request);
+    const Json object = json::read_or_null(request, json::kResponse);
     const std::string command = string_in(object, "command");
     std::vector<Json> replies = {own()};
     std::vector<int64_t> servers = {self};
     std::vector<int64_t> missing = others.missing;
     for (const PeerReply& other : others.replies) {
-      Json reply = Json::parse(other.body, nullptr, false);
+      Json reply = json::read_or_null(other.body, json::kResponse);
       const bool counts = is_usable(reply, command, object.contains("viewer"));
       (counts ? servers : missing).push_back(other.server);
       if (counts) replies.push_back(std::move(reply));
@@ -148,7 +154,7 @@ Report merged_report(const ServerView& view, const std::string& request, const h
 }
 
 std::optional<std::string> status_in(const PeerReply& reply) {
-  std::string text = string_in(Json::parse(reply.body, nullptr, false), "status");
+  std::string text = string_in(json::read_or_null(reply.body, json::kResponse), "status");
   return text.empty() ? std::nullopt : std::optional(std::move(text));
 }
 

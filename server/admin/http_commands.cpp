@@ -6,6 +6,7 @@
 #include <array>
 #include <charconv>
 
+#include "protocol/json/document.h"
 #include "server/admin/command_reports.h"
 #include "server/admin/insight_reports.h"
 #include "server/admin/scrub_reports.h"
@@ -61,7 +62,9 @@ Report set_trace_mask(const Context& context) {
 // Empty: it asks for a percentage.
 std::string fault_in_shedding(const std::string& body) {
   if (body.empty()) return "Request body is required";
-  const Json asked = Json::parse(body, nullptr, false);
+  const Result<Json> parsed = json::read(body, json::kParameters);
+  if (!parsed) return "Invalid JSON or failed to read request body: " + parsed.fault().message;
+  const Json& asked = *parsed;
   if (!asked.is_object()) return "Invalid JSON or failed to read request body: it is no object";
   const auto given = asked.find("percentage");
   if (given == asked.end()) return "Missing required field: percentage";
@@ -70,7 +73,7 @@ std::string fault_in_shedding(const std::string& body) {
 }
 
 Report shed_connections(const Context& context) {
-  const int64_t percentage = Json::parse(context.request.body).at("percentage").get<int64_t>();
+  const int64_t percentage = json::read_or_null(context.request.body).at("percentage").get<int64_t>();
   return [shed = context.view.shed_connections(percentage), percentage] {
     return Json{{"connections_shed", shed}, {"percentage_requested", percentage}};
   };
@@ -234,6 +237,13 @@ http::AnswerMaker failed(std::string_view name, std::string error, int status = 
   };
 }
 
+// ZooKeeper responds with 200, so that `curl --fail` would store the error as a backup.
+int status_without_service(std::string_view name, const http::Request& request, const ServerView& view) {
+  if (name != "snapshot") return is_restore_command(name) ? 503 : 200;
+  // Only the shell sends `confirm`. That of 0.8.0 finishes an interrupted restore only after status 200.
+  return request.target.parameter("confirm") == "true" && view.server().restoring ? 200 : 503;
+}
+
 http::Response command_index(const std::string& url) {
   std::string text;
   for (const HttpCommand& command : kCommands)
@@ -306,7 +316,8 @@ http::AnswerMaker HttpCommands::refuse(const http::Request& request) const {
     return failed(command->name, fmt::format("This command requires the method {}", command->method), 405,
                   {{"Allow", method == "POST" ? "GET, HEAD" : "POST"}});
   }
-  if (command->needs_server && !is_running(command->name)) return failed(name, kNotRunning);
+  if (command->needs_server && !is_running(command->name))
+    return failed(name, kNotRunning, status_without_service(command->name, request, view_));
   if (!command->needs_login) return nullptr;
   if (auto refused = refuse_caller(command->name, request)) return refused;
   const std::string fault = command->fault_in == nullptr ? "" : command->fault_in(request.body);

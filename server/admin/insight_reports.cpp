@@ -12,6 +12,7 @@
 #include "protocol/base/paths.h"
 #include "protocol/base/result.h"
 #include "protocol/base/text.h"
+#include "protocol/json/document.h"
 #include "server/admin/details.h"
 #include "server/admin/event_texts.h"
 #include "server/admin/redaction.h"
@@ -57,7 +58,7 @@ double tenths_of_ms(double us) {
 
 // Clients name nodes as they like, and Prometheus reads nothing of a page with a byte that is no text.
 std::string as_utf8(const std::string& name) {
-  return Json::parse(Json(name).dump(-1, ' ', false, Json::error_handler_t::replace)).get<std::string>();
+  return json::read_or_null(json::write_string(name), json::kResponse).get<std::string>();
 }
 
 Json amounts(const insight::Row& row) {
@@ -121,10 +122,10 @@ std::string_view kind_name(Limit::Of of) {
 
 // A fault says what is wrong. `sets`: it is to hold, and not to be removed.
 Result<Limit> limit_in(const std::string& body, bool sets) {
-  const Json asked = Json::parse(body, nullptr, false);
-  if (!asked.is_object()) return make_fault("the body must be a JSON object");
+  const Result<Json> asked = json::read_object("the body", body, json::kParameters);
+  if (!asked) return asked.fault();
   Limit limit;
-  for (const auto& [key, value] : asked.items()) {
+  for (const auto& [key, value] : asked->items()) {
     const auto of = std::ranges::find(kLimited, key, &std::pair<std::string_view, Limit::Of>::first);
     if (of != kLimited.end()) {
       if (!value.is_string() || value.get_ref<const std::string&>().empty() || !limit.name.empty())
@@ -290,11 +291,16 @@ Report remove_limit(ServerView& view, const std::string& body, const std::string
   };
 }
 
-std::optional<http::Target> target_of(const std::string& parameters) {
+Result<http::Target> target_of(const std::string& parameters) {
+  if (parameters.empty()) return http::Target();
+  const Result<Json> given = json::read_object("the parameters", parameters, json::kParameters);
+  if (!given) return given.fault();
+  return target_in(*given);
+}
+
+http::Target target_in(const Json& object) {
   http::Target asked;
-  const Json given = parameters.empty() ? Json::object() : Json::parse(parameters, nullptr, false);
-  if (!given.is_object()) return std::nullopt;
-  for (const auto& [key, value] : given.items()) {
+  for (const auto& [key, value] : object.items()) {
     const bool is_text = value.is_string();
     asked.parameters.emplace_back(key, is_text                     ? value.get<std::string>()
                                        : value.is_number_integer() ? std::to_string(value.get<int64_t>())
@@ -313,7 +319,7 @@ Report report_for_operator(ServerView& view, const std::string& command, const s
                 : remove_limit(view, parameters, caller.address);
   }
   const auto parsed = target_of(parameters);
-  if (!parsed) return refusal_of("the parameters must be a JSON object");
+  if (!parsed) return refusal_of(parsed.fault().message);
   const http::Target& asked = *parsed;
   if (command == "top") return report_top(view, asked, caller);
   if (command == "slow_requests") return report_slow_requests(view, asked, caller);

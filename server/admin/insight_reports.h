@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/base/result.h"
 #include "server/admin/command_reports.h"
 #include "server/http/messages.h"
 
@@ -40,8 +41,9 @@ std::string fault_in_old_limit(const std::string& body);
 Report add_limit(ServerView& view, const std::string& body, const std::string& address);
 Report remove_limit(ServerView& view, const std::string& body, const std::string& address);
 
-// A JSON object, or nothing, as the parameters of a request. Nothing: it is something else.
-std::optional<http::Target> target_of(const std::string& parameters);
+// A JSON object, or nothing, as the parameters of a request. The fault says why it is neither.
+Result<http::Target> target_of(const std::string& parameters);
+http::Target target_in(const Json& object);
 // One of the above for an operator's tool that has proved its rights. `parameters`: as of target_of().
 Report report_for_operator(ServerView& view, const std::string& command, const std::string& parameters,
                            const Caller& caller);

@@ -1,5 +1,6 @@
 #include "server/admin/json_text.h"
 
+#include "protocol/json/document.h"
 #include "server/admin/java_text.h"
 
 namespace paddock::admin {
@@ -13,7 +14,7 @@ void write_object(std::string& out, const Json& object, size_t depth) {
   for (const auto& [key, value] : object.items()) {
     out += separator;
     out.append(2 * (depth + 1), ' ');
-    out += Json(key).dump(-1, ' ', false, Json::error_handler_t::replace);
+    out += json::write_string(key);
     out += " : ";
     write_json(out, value, depth + 1);
     separator = ",\n";
@@ -45,7 +46,7 @@ void write_json(std::string& out, const Json& value, size_t depth) {
     out += java_double(value.get<double>());
     return;
   }
-  out += value.dump(-1, ' ', false, Json::error_handler_t::replace);
+  out += json::write(value);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "protocol/base/base64.h"
+#include "protocol/json/document.h"
 #include "protocol/jute/codec.h"
 #include "server/console/json_forms.h"
 #include "server/console/questions.h"
@@ -98,8 +99,9 @@ std::string created_path(const Reply& reply, const std::string& asked) {
 }  // namespace
 
 Result<PageQuestion> ask_for_change(const http::Request& request) {
-  const Json json = Json::parse(request.body, nullptr, false);
-  if (!json.is_object()) return make_fault("the body is not a JSON object");
+  const Result<Json> body = json::read_object("the body", request.body);
+  if (!body) return body.fault();
+  const Json& json = *body;
   const std::string path = text_in(json, "path");
   if (!path.starts_with('/')) return make_fault("`path` is missing, or does not begin with '/'");
   auto frame = frame_in(json, path);

@@ -1,9 +1,11 @@
 #include "server/console/json.h"
 
+#include "protocol/json/document.h"
+
 namespace paddock::console {
 
 std::string text_of(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return json::write(json);
 }
 
 http::Response answer_of(const Json& json) {

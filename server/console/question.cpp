@@ -8,6 +8,7 @@
 
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
+#include "protocol/json/document.h"
 #include "protocol/jute/codec.h"
 #include "protocol/services/service_record.h"
 #include "server/console/json_forms.h"
@@ -136,8 +137,10 @@ Result<PageQuestion> ask_for_children(const http::Request& request) {
 // --- Several nodes
 
 Result<std::vector<std::string>> paths_in(const std::string& body, bool& wants_data) {
-  const Json asked = Json::parse(body, nullptr, false);
-  if (!asked.is_object() || !asked.contains("paths") || !asked["paths"].is_array())
+  const Result<Json> object = json::read_object("the body", body);
+  if (!object) return object.fault();
+  const Json& asked = *object;
+  if (!asked.contains("paths") || !asked["paths"].is_array())
     return make_fault("the body has no list `paths`");
   std::vector<std::string> paths;
   for (const Json& path : asked["paths"]) {

@@ -192,6 +192,16 @@ class Restore(ServerCase):
             self.follow("Backup", a=port)
         self.assertIn("not currently serving", (self.directory / "new").read_text())
         self.assertEqual((self.directory / "backup").read_bytes(), earlier)
+        for command in "restore", "restore_etcd", "restore_znodes":
+            self.assertEqual(ask(port, f"/commands/{command}", "POST", earlier, SUPER).status, 503)
+
+    def test_only_streaming_false_gives_status_200_without_a_snapshot(self):
+        self.start()
+        def snapshot(streaming):
+            while (answer := ask(self.port, f"/commands/snapshot?streaming={streaming}", headers=SUPER, raw=True)).status == 429:
+                pass  # the previous one has not ended
+            return answer.status, answer.text.startswith(b"ZKSN")
+        self.assertEqual([snapshot(value) for value in ("True", "false", "1")], [(200, True), (200, False), (400, False)])
 
     def test_all_disks_are_lost(self):
         ensemble = self.ensemble()
@@ -396,9 +406,8 @@ class Restore(ServerCase):
             thread.join()
             self.assertLess(time.monotonic(), deadline, "no restore is met half way")
 
-    def test_one_server_that_is_killed_half_way(self):
-        server = self.start()
-        self.client(server).create("/old")
+    def kill_half_way(self, server):
+        """Starts it again with an interrupted restore. Returns the data of the backup's nodes, and its file."""
         for data, file, thread, _ in self.half_way(server, self.port):
             server.kill()
             thread.join()
@@ -406,7 +415,25 @@ class Restore(ServerCase):
             while not (was_half_done := self.is_half_done(server)) and not server.mode():
                 self.assertTrue(server.is_running)
             if was_half_done:
-                break  # otherwise its end was on the disk
+                return data, file  # otherwise its end was on the disk
+
+    def test_the_shell_finishes_an_interrupted_restore(self):
+        server = self.start()
+        def shell(*words):
+            done = subprocess.run([Path(server.program).with_name("paddock"), *words, self.directory / "backups", "--admin",
+                                   f"127.0.0.1:{self.port}"], capture_output=True, text=True, timeout=300, check=False)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        self.client(server).create("/old")
+        shell("backup")
+        self.kill_half_way(server)
+        self.assertEqual(ask(self.port, "/commands/snapshot", headers=SUPER).status, 503)
+        shell("restore", "--yes", "--from")
+        self.assertEqual(sorted(self.client(server).get_children("/")), ["old", "zookeeper"])
+
+    def test_one_server_that_is_killed_half_way(self):
+        server = self.start()
+        self.client(server).create("/old")
+        data, file = self.kill_half_way(server)
         self.assertEqual(ask(self.port, "/readyz").status, 503)
         server.kill()
         subprocess.run([Path(server.program).with_name("paddock"), "histories", "continue", "--yes", server.settings["dataDir"]],

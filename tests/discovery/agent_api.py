@@ -38,6 +38,24 @@ class Basics(AgentCase):
         self.assertTrue(second.put("app/leader", "b", f"acquire={theirs}"))
         self.assertEqual(second.instances("web"), {"b/web": "critical"})
 
+    def test_a_broken_character_is_replaced_in_text_and_refused_in_a_name(self):
+        self.start()
+        agent = self.agent()
+        for broken in b"caf\xe9", b"caf\xc3", rb"caf\ud83d":
+            agent.ok("PUT", "agent/service/register", b'{"Name":"web","Check":{"TTL":"1h","Notes":"%s"}}' % broken)
+            agent.ok("PUT", "agent/check/pass/service:web")
+            self.wait_equal(lambda: agent.instances("web"), {"a/web": "passing"})
+            agent.ok("PUT", "agent/check/update/service:web", b'{"Status":"critical","Output":"%s"}' % broken)
+            self.wait_equal(lambda: agent.instances("web"), {"a/web": "critical"})
+            check = agent.ok("GET", "agent/checks")["service:web"]
+            self.assertEqual((check["Output"], check["Notes"]), ("caf\ufffd", "caf\ufffd"))
+            for path, body in (("agent/service/register", b'{"Name":"db","ID":"%s"}'), ("agent/check/register", b'{"Name":"%s","TTL":"1h"}'),
+                               ("txn", b'[{"KV":{"Verb":"set","Key":"%s"}}]'), ("catalog/deregister", b'{"Node":"%s"}')):
+                refused = agent.call("PUT", path, body % broken)
+                self.assertEqual(refused.status, 400, path)
+                self.assertRegex(refused.text, "UTF-8|surrogate")
+        agent.register("db", ID="caf\u00e9")
+
     def test_agents_and_servers_report_the_version_of_consul_beside_their_own(self):
         port, agent = Api(self.start().http_port), self.agent()
         release = re.search(r"\d+\.\d+\.\d+", subprocess.check_output([cases.options.shell, "--version"], text=True))[0]

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Checks every file that tests/runner/exempt.txt does not list. A linter that is missing is installed if possible.
 
-  lint.py [FILE...]           clang-format, ruff, shellcheck, eslint and gofmt; mypy for Python outside tests/
+  lint.py [FILE...]           clang-format, ruff, shellcheck, eslint and gofmt; mypy for Python outside tests/;
+                              json_use.py for the product, including its exempt files
   lint.py --tidy [FILE...]    clang-tidy and go vet
   lint.py --since COMMIT      only the files that differ from that commit; also with --tidy
   lint.py --prune             removes deleted files from the exempt list
@@ -13,9 +14,10 @@ import argparse
 import sys
 from pathlib import Path
 
+import json_use
 import tidy
 from checkers import MissingChecker, assignments
-from sources import TOP, changed_since, checked_files, language, prune_exempt
+from sources import TOP, changed_since, checked_files, language, project_files, prune_exempt
 
 # go vet compiles Kubernetes for this module, which takes too long for CI. A run without --since vets it.
 RELEASE_CHECK_MODULE = "tests/etcd/kubernetes_storage/"
@@ -42,6 +44,14 @@ def run_checkers(files, top=TOP, slow=False, skip_missing=False):
     return passed
 
 
+def check_json_use(named, top=TOP):
+    """Checks the named files, or else all. Prints the findings, and returns whether there are none."""
+    project = project_files(top)
+    found = json_use.findings(project, named or project, top)
+    print(f"{found}json-use: {'FAILED' if found else 'passed'}", flush=True)
+    return not found
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tidy", action="store_true")
@@ -56,7 +66,8 @@ def main():
     if options.prune:
         prune_exempt()
         return 0
-    files = [str(path.relative_to(TOP)) for path in options.files] or checked_files()
+    named = [str(path.relative_to(TOP)) for path in options.files]
+    files = named or checked_files()
     if options.since:
         files = changed_since(options.since, files)
         if options.tidy:
@@ -65,6 +76,8 @@ def main():
         passed = run_checkers(files, slow=options.tidy, skip_missing=options.skip_missing)
         if options.tidy:
             passed = tidy.run([path for path in files if language(path) == "c++"]) and passed
+        else:
+            passed = check_json_use(named) and passed
     except MissingChecker as missing:
         if not options.skip_missing:
             sys.exit(f"lint: {missing}")

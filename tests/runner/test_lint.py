@@ -140,6 +140,41 @@ class Checkers(ProjectCase):
         self.assertEqual(install.call_count, 2)
 
 
+class JsonUse(ProjectCase):
+    def setUp(self):
+        super().setUp()
+        self.write("server/types.h", "using Json = nlohmann::ordered_json;\ntypedef Json Ranking;\nclass Place {};\n"
+                                     "struct Derived : Json {};\n")
+        self.write(sources.EXEMPT, "server/a.cpp\n")
+
+    def report(self, code, path="server/a.cpp"):
+        self.write(path, f"/* one\n two */\n{code}\n")
+        with contextlib.redirect_stdout(io.StringIO()) as out:
+            passed = lint.check_json_use([], self.top)
+        return "" if passed else out.getvalue()
+
+    def test_other_ways_to_read_are_rejected_even_in_an_exempt_file(self):
+        for code in ("Json::parse(text);", "nlohmann::json::parse(text, nullptr, false);", "admin::Ranking ::\n parse(text);",
+                     "decltype(value)::parse(text);", "nlohmann::basic_json<>::accept(text);", "Derived::parse(text);",
+                     "template <class T> T f() { return T::parse(text); }", "Json::sax_parse(text, &handler);",
+                     "Ranking value; stream >> value;", "Json value; value = value.parse(text);", 'auto value = R"({})"_json;',
+                     "Json::from_cbor(bytes);", "#include <boost/json.hpp>", "f('\"', 1'000); Json::parse(text); g('\"');"):
+            with self.subTest(code):
+                self.assertIn("server/a.cpp:3: read JSON with", self.report(code))
+
+    def test_other_ways_to_write_are_rejected(self):
+        for code in ("value.dump();", "found->dump(2);", "f(x).dump(-1, ' ', false, replace);", "preview.dump();",
+                     "void f(const Json& value) { out << value; }", "Json value; to_string(value);"):
+            with self.subTest(code):
+                self.assertIn("server/a.cpp:3: write JSON with", self.report(code))
+
+    def test_the_module_tests_and_other_parsers_pass(self):
+        for path in "protocol/json/events.cpp", "tests/unit/a_test.cpp":
+            self.assertEqual(self.report("Json::parse(text).dump();", path), "")
+        self.assertEqual(self.report('Place::parse(text); view.dump(); f("Json::parse(");  // value.dump()\n'
+                                     "Json value = *json::read(text); out << json::write(value) << value.size();"), "")
+
+
 class Tidy(ProjectCase):
     def unchecked(self, units, settings="checks"):
         stamps = tidy.Stamps(self.top / "stamps", settings, self.top)

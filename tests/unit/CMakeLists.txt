@@ -34,6 +34,7 @@ paddock_unit_test(protocol/etcd_snapshot LINKS ZLIB::ZLIB)
 set_source_files_properties(protocol_etcd_snapshot/snapshot_reader_test.cpp protocol_client/operation_table_test.cpp PROPERTIES
   COMPILE_DEFINITIONS "PADDOCK_SOURCE_DIR=\"${CMAKE_SOURCE_DIR}\"")
 paddock_unit_test(protocol/http THREADS)
+paddock_unit_test(protocol/json)
 paddock_unit_test(protocol/jute)
 paddock_unit_test(protocol/client LINKS tests/support/records)
 paddock_unit_test(protocol/quorum LINKS tests/support/records)

@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <cctype>
 
-#include "client/program/agent/json.h"
-#include "client/recipes/json_limits.h"
 #include "protocol/base/text.h"
 #include "protocol/config/text_file.h"
+#include "protocol/json/document.h"
 #include "server/discovery/consul/query.h"
 
 namespace paddock::agent {
@@ -78,8 +77,8 @@ class HclParser {
   }
 
   void limit_depth(size_t depth) const {
-    if (depth > recipes::kMaxJsonDepth)
-      fail(line_, fmt::format("it nests more than {} levels deep", recipes::kMaxJsonDepth));
+    if (depth > json::kMaxDepth)
+      fail(line_, fmt::format("it nests more than {} levels deep", json::kMaxDepth));
   }
 
   // At depth 0 it ends with the file, and otherwise with a brace.
@@ -143,7 +142,7 @@ class HclParser {
     const bool is_octal = text.starts_with('0') && text.find_first_of("xX") == std::string_view::npos;
     if (const auto number = is_octal ? parse_number(text, 8) : parse_decoded(text))
       return std::to_string(*number);
-    if (Json::parse(text, nullptr, false).is_discarded())
+    if (json::find_error(text))
       fail(line_, "the value is not valid: a string needs double quotes, and expressions are not supported");
     return std::string(text);
   }
@@ -178,8 +177,7 @@ class HclParser {
   std::string json_string() {
     size_t end = 0;
     while (end < rest_.size() && rest_[end] != '"') end += rest_[end] == '\\' ? 2 : 1;
-    const std::string text = fmt::format("\"{}", take(end + 1));
-    return Json::parse(std::string_view(text)).get_ref<const std::string&>();
+    return json::read(fmt::format("\"{}", take(end + 1)))->get<std::string>();
   }
 
   // After "<<". With "<<-", the indentation of the end marker is removed if every line has it.
@@ -219,25 +217,16 @@ std::string with_line_feeds(std::string_view text) {
 }
 
 Status validate_json(std::string_view text) {
-  try {
-    std::ignore = Json::parse(text);
-    return ok_status();
-  } catch (const Json::parse_error& error) {
-    // Without the library's position, and without its quotation of the file, which may hold credentials.
-    std::string_view cause = error.what();
-    cause.remove_prefix(cause.find(": ") + 2);
-    return make_fault("{}: {}", 1 + config::line_ends(text, std::min(error.byte - 1, text.size())),
-                      cause.substr(0, cause.find("; last read")));
-  } catch (const Json::out_of_range&) {
-    return ok_status();  // a huge number, at which HclParser stops too, with its line
-  }
+  const auto error = json::find_error(text);
+  if (!error) return ok_status();
+  return make_fault("{}: {}", 1 + config::line_ends(text, std::min(error->offset - 1, text.size())),
+                    error->cause);
 }
 
 }  // namespace
 
 Result<HclValue> parse_hcl(std::string_view text, Syntax syntax) {
-  if (text.size() > recipes::kMaxJsonBytes)
-    return make_fault("1: the file has more than {} bytes", recipes::kMaxJsonBytes);
+  if (text.size() > json::kMaxBytes) return make_fault("1: the file has more than {} bytes", json::kMaxBytes);
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
   if (trim(text).empty()) return HclValue{};
   if (const int line = config::first_legacy_line(text)) return make_fault("{}: the text is not UTF-8", line);

@@ -25,7 +25,7 @@ struct HclValue {
 };
 
 // Returns an object, in which `a "b" {}` appears as `a { b {} }`. A fault is "LINE: cause". The size and the
-// depth have the limits of recipes/json_limits.h.
+// depth have the limits of protocol/json/events.h.
 Result<HclValue> parse_hcl(std::string_view text, Syntax syntax);
 
 }  // namespace paddock::agent

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/recipes/json_limits.h"
 #include "protocol/base/text.h"
+#include "protocol/json/document.h"
 #include "server/discovery/consul/query.h"
 
 namespace paddock::agent {
@@ -22,19 +22,15 @@ Refusal wrong_type(const Json* value, std::string_view name, std::string_view ex
 
 }  // namespace
 
-Json parse_json(std::string_view text) {
+Json parse_json(std::string_view text, json::BrokenText broken_text) {
   if (trim(text).empty()) throw decode_failure("EOF");
-  if (const auto excess = recipes::json_excess(text)) throw decode_failure(*excess);
-  try {
-    return Json::parse(text);
-  } catch (const Json::exception& error) {
-    const std::string_view what = error.what();
-    throw decode_failure(what.substr(what.find(' ') + 1, 200));  // without the library's error number
-  }
+  Result<Json> document = json::read_sorted(text, {.broken_text = broken_text});
+  if (!document) throw decode_failure(document.fault().message);
+  return std::move(*document);
 }
 
 std::string dump(const Json& value) {
-  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return json::write(value);
 }
 
 bool is_blank(const Json& value) {

@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/json/events.h"
+
 namespace paddock::agent {
 
 using Json = nlohmann::json;
@@ -19,8 +21,8 @@ struct Refusal {
   const Json* at = nullptr;  // the value at fault, by which a service file finds its line
 };
 
-// Throws Refusal.
-Json parse_json(std::string_view text);
+// Throws Refusal. Consul replaces broken characters, but a key or an id with one would name another object.
+Json parse_json(std::string_view text, json::BrokenText broken_text = json::BrokenText::replace);
 // Replaces bytes that are not UTF-8.
 std::string dump(const Json& value);
 // True for null, false, 0, "", and containers of nothing else: what Go writes for a field that is not set.

@@ -86,7 +86,7 @@ void check_key_length(std::string_view key) {
 KeyTxn parse_key_txn(std::string_view body, std::vector<KeyTxnResult::Error>& errors) {
   if (body.size() > kMaxTxnBodyBytes)
     throw Refusal{413, fmt::format("Request body too large, max size: {} bytes", kMaxTxnBodyBytes)};
-  const Json document = parse_json(body);
+  const Json document = parse_json(body, json::BrokenText::refuse);
   if (!document.is_array() && !document.is_null())
     throw Refusal{400, "Failed to parse body: expected a list of operations"};
   if (document.size() > kMaxTxnOperations) {

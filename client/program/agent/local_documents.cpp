@@ -6,6 +6,7 @@
 #include "client/program/agent/definition_reader.h"
 #include "client/program/agent/responses.h"
 #include "protocol/base/text.h"
+#include "protocol/json/document.h"
 #include "server/discovery/consul/documents.h"
 
 namespace paddock::agent {
@@ -158,7 +159,7 @@ recipes::ServiceInstance published_instance(const LocalServices& local, const st
   if (id == kNodeId) {
     details.update({{"ID", node.name}, {"Version", node.version}, {"Instances", instance_paths(local)}});
   } else {
-    object = Json::parse(payload, nullptr, false);
+    if (Result<Json> given = json::read_sorted(payload)) object = std::move(*given);
     if (!object.is_object()) object = {{"@class", "java.util.LinkedHashMap"}};
     object["tags"] = definition.tags;
     object["metadata"] = definition.meta;
@@ -183,9 +184,13 @@ bool is_instance_of(std::string_view name, std::string_view node, std::string_vi
 }
 
 bool lists_service(std::string_view body, const std::string& id) {
-  const Json node = Json::parse(body, nullptr, false);
-  const auto services = node.find("Services");
-  return services != node.end() && (id.empty() ? !services->empty() : services->contains(id));
+  // A node may have any number of services, which are the members of one object.
+  json::Rules rules = json::kResponse;
+  rules.max_members = json::kUnlimited;
+  const Result<Json> node = json::read_sorted(body, rules);
+  if (!node) return false;
+  const auto services = node->find("Services");
+  return services != node->end() && (id.empty() ? !services->empty() : services->contains(id));
 }
 
 std::string published_node_state(const LocalServices& local) {
@@ -211,8 +216,9 @@ http::Response describe_agent(const LocalServices& local) {
                        {"ServerMode", false}};
   debug_config.update(config);
   config.update({{"PaddockVersion", node.version}, {"Server", false}});
-  const Json member =
-      Json::parse(catalog::render_member({node.datacenter, node.name, node.version}, node.id, node.address));
+  const Json member = *json::read_sorted(
+      catalog::render_member({node.datacenter, node.name, node.version}, node.id, node.address),
+      json::kResponse);
   return json_response(dump({{"Config", config},
                              {"Coord", nullptr},
                              {"DebugConfig", debug_config},

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "client/program/agent/definition_reader.h"
+#include "protocol/json/unicode.h"
 #include "server/discovery/consul/query.h"
 
 namespace paddock::agent {
@@ -37,6 +38,18 @@ constexpr auto kLocalRoutes = std::to_array<LocalRoute>({
     {"check/update/", LocalAction::update_check},
 });
 
+// A replaced character would merge two ids, and a later request would not find its own.
+void require_intact_names(const LocalRequest& local, std::string_view body) {
+  if (!json::replace_broken_text(body)) return;
+  const auto require_intact = [](const std::string& name) {
+    if (name.find(json::kReplacementCharacter) != std::string::npos)
+      throw Refusal{400, fmt::format("The ID or name \"{:.200}\" is not valid UTF-8", name)};
+  };
+  require_intact(local.id);
+  require_intact(local.service.name);
+  for (const CheckDefinition& check : local.service.checks) require_intact(check.id);
+}
+
 void read_registration(const http::Request& request, LocalRequest& local) {
   const Json document = parse_json(request.body);
   DefinitionReader reader(DefinitionReader::Origin::request);
@@ -50,6 +63,7 @@ void read_registration(const http::Request& request, LocalRequest& local) {
     local.id = check.service_id;
     local.service.checks.push_back(std::move(check.check));
   }
+  require_intact_names(local, request.body);
   for (const DefinitionReader::Warning& warning : reader.warnings())
     local.warnings.push_back(warning.message);
 }

@@ -132,7 +132,7 @@ class RequestParser {
 
   Request deregistration() {
     if (auto refusal = read_common_parameters()) return std::move(*refusal);
-    const Json document = parse_json(request_.body);
+    const Json document = parse_json(request_.body, json::BrokenText::refuse);
     Fields fields(document);
     Deregister removal{fields.text("node"), fields.text("serviceid")};
     const std::string check = fields.text("checkid");

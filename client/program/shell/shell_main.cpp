@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
+#include <exception>
 #include <new>
 
 #include "client/cli/help.h"
@@ -157,11 +158,7 @@ int run_invocation(const cli::Invocation& line) {
   return static_cast<int>(run_shell(line, std::move(*options), *format));
 }
 
-}  // namespace
-
-int shell_main(std::vector<std::string> arguments) {
-  // The session must still be closed when the reader of the output exits early.
-  std::signal(SIGPIPE, SIG_IGN);
+int run_arguments(const std::vector<std::string>& arguments) {
   // These are for the completion scripts, the installation and the manual.
   if (!arguments.empty() && arguments.front() == "--complete") {
     return print_completion({arguments.begin() + 1, arguments.end()});
@@ -170,12 +167,41 @@ int shell_main(std::vector<std::string> arguments) {
     return print_and_exit(cli::manual_sections(command_table()));
   if (arguments == std::vector<std::string>{"--markdown-reference"})
     return print_and_exit(cli::markdown_reference(command_table()));
+  return run_invocation(cli::parse_command_line(command_table(), arguments));
+}
+
+// Returns the exit code. Requires: an exception is being handled.
+int report_exception() {
+  constexpr int kCode = static_cast<int>(ExitCode::refused);
   try {
-    return run_invocation(cli::parse_command_line(command_table(), arguments));
+    throw;
   } catch (const std::bad_alloc&) {
-    print_error(static_cast<int>(ExitCode::refused),
+    print_error(kCode,
                 "Out of memory: the input or the subtree is too large for the memory limit of this process");
-    return static_cast<int>(ExitCode::refused);
+  } catch (const std::exception& error) {
+    print_error(kCode, fmt::format("Unexpected error, so the command may be incomplete: {}", error.what()));
+  } catch (...) {
+    print_error(kCode, "Unexpected error, so the command may be incomplete");
+  }
+  return kCode;
+}
+
+// For an exception on another thread, such as that of the connection.
+[[noreturn]] void exit_after_exception() {
+  if (std::current_exception() == nullptr) std::abort();
+  std::_Exit(report_exception());
+}
+
+}  // namespace
+
+int shell_main(std::vector<std::string> arguments) {
+  // The session must still be closed when the reader of the output exits early.
+  std::signal(SIGPIPE, SIG_IGN);
+  std::set_terminate(exit_after_exception);
+  try {
+    return run_arguments(arguments);
+  } catch (const std::exception&) {
+    return report_exception();
   }
 }
 

@@ -10,6 +10,7 @@
 
 #include "client/four_letter/four_letter_client.h"
 #include "client/tls_transport.h"
+#include "protocol/json/document.h"
 #include "protocol/reports/health.h"
 #include "protocol/reports/voters.h"
 #include "server/admin/http_commands.h"
@@ -143,9 +144,12 @@ void Console::answer_question(const http::Request& request, const http::Reply& r
 }
 
 void Console::log_in(const http::Request& request, const http::Reply& reply) {
-  const console::Json asked = console::Json::parse(request.body, nullptr, false);
-  const auto given = asked.is_object() ? asked.find("login") : asked.end();
-  const bool is_given = asked.is_object() && given != asked.end() && given->is_string();
+  const auto asked =
+      json::read_object("the body", request.body.empty() ? "{}" : request.body, json::kParameters);
+  if (!asked)
+    return reply([why = asked.fault().message] { return console::refused(400, "BadRequest", why); });
+  const auto given = asked->find("login");
+  const bool is_given = given != asked->end() && given->is_string();
   boost::asio::post(
       loop_, [this, login = is_given ? given->get<std::string>() : std::string(), address = request.address,
               is_local = request.is_local, is_refresh = console::is_refresh(request), reply] {

@@ -207,9 +207,13 @@ void HttpEndpoints::gather_watches(const http::Request& request, const http::Rep
 
 void HttpEndpoints::take_snapshot(const http::Request& request, const http::Reply& reply) {
   if (!settings_.snapshots) return reply(status_only("snapshot", 503));
+  // ZooKeeper takes any other value for false, and a job would store that response as its backup.
+  const std::string streaming = to_lower(request.target.parameter("streaming").value_or("true"));
+  if (streaming != "true" && streaming != "false")
+    return reply([] { return admin::command_fault("snapshot", "streaming must be true or false", 400); });
   if (const int64_t ms = time_to_wait_ms(last_snapshot_, settings_.snapshot_pause_ms); ms > 0)
     return reply(too_soon("snapshot", ms));
-  const bool is_streamed = request.target.parameter("streaming").value_or("true") == "true";
+  const bool is_streamed = streaming == "true";
   const admin::Caller caller = admin::caller_of(backends_.server, request);
   // Such a client sends `backup_done` if and when it has stored the snapshot as a backup.
   const bool is_confirmed = request.target.parameter("confirm") == "true";

@@ -35,6 +35,12 @@ TEST_CASE("of another version only the version is read") {
   CHECK(lease->version == 2);
 }
 
+TEST_CASE("a lease that would end its reader is none") {
+  const std::string data = R"({"version":1,"holder":"a","end":"2026-11-22T12:00:00","more":)";
+  CHECK(parse_lease(data + "0}"));
+  CHECK_FALSE(parse_lease(data + std::string(100'000, '[') + std::string(100'000, ']') + "}"));
+}
+
 TEST_CASE("what is no lease is not read") {
   const std::string data = GENERATE("", "lease", "[]", "1", R"({"version": 1})",
                                     R"({"version": "1", "holder": "me", "end": "2026-11-22T12:00:00"})",

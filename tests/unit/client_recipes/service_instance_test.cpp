@@ -135,12 +135,17 @@ TEST_CASE("what would end its reader, or stop him, is not read, and he is told w
   members.back() = '}';
   CHECK(read_instance(with_payload(nested(99)))->payload == nested(99));
   CHECK(read_instance(with_payload(nested(100'000))).fault().message == "it nests more than 100 levels deep");
-  CHECK(read_instance(with_payload(members)).fault().message == "an object has too many members");
+  CHECK(read_instance(with_payload(members)).fault().message == "an object has more than 5000 members");
   CHECK(read_instance(with_payload('"' + std::string(1 << 20, 'x') + '"')).fault().message ==
         "it has more than 1048576 bytes");
   CHECK(read_instance("text").fault().message == "it is not a JSON object");
   for (const std::string& payload : {nested(100'000), members})
     CHECK_FALSE(format_instance(web_with(payload)));
+}
+
+TEST_CASE("half an emoji in a payload is replaced when it is read, and is not written") {
+  CHECK(read_instance(R"({"name":"a","id":"b","payload":"x\ud83d"})")->payload == "\"x\xef\xbf\xbd\"");
+  CHECK_FALSE(format_instance(web_with(R"("x\ud83d")")));
 }
 
 TEST_CASE("a payload that is no JSON is not written") {

@@ -37,6 +37,13 @@ TEST_CASE("JSON requests may use every spelling that etcd accepts") {
         encode(LeaseGrantRequest{0, INT64_MIN}));
 }
 
+TEST_CASE("broken characters in JSON requests are replaced, as in etcd") {
+  CHECK(converted(Method::authenticate, "{\"name\":\"m\xfcller\",\"password\":\"\\ud83d\"}") ==
+        converted(Method::authenticate, R"({"name":"m\ufffdller","password":"\ufffd"})"));
+  CHECK(converted(Method::range, "{\"unknown\":\"\xff\",\"key\":\"YQ==\"}") ==
+        encode(RangeRequest{.key = "a"}));
+}
+
 TEST_CASE("nested JSON requests get the right lengths") {
   for (const size_t size : {size_t{3}, size_t{300}, size_t{30'000}}) {
     const std::string value(size, '\0');

@@ -59,6 +59,10 @@ TEST_CASE("malformed instances are refused") {
   CHECK_FALSE(with(R"("address":"a")" + std::string(kMaxRecordBytes, ' ')).ok());
 }
 
+TEST_CASE("a broken character in a payload is replaced") {
+  CHECK(with_payload("{\"tags\":[\"a\\ud83d\",\"b\xe9\"]}").tags == Tags{"a\xef\xbf\xbd", "b\xef\xbf\xbd"});
+}
+
 TEST_CASE("a deeply nested payload needs no deep stack") {
   const std::string nested = std::string(100'000, '[') + std::string(100'000, ']');
   CHECK(with_payload(R"({"tags":)" + nested + "}").tags.empty());

@@ -59,6 +59,31 @@ TEST_CASE("a command that changes much is for those who have all rights") {
   }
 }
 
+TEST_CASE("a server that serves no clients refuses a snapshot and a restore with 503") {
+  Asked asked;
+  asked.status.serving = false;
+  for (const std::string name : {"snapshot", "snap"})
+    CHECK(asked.ask("GET", "/commands/" + name).status == 503);
+  for (const std::string name : {"restore", "rest", "restore_etcd", "restore_znodes"}) {
+    const http::Response response = asked.ask("POST", "/commands/" + name);
+    CHECK(response.status == 503);
+    CHECK_THAT(response.body, Catch::Contains("not currently serving"));
+  }
+  CHECK(asked.ask("GET", "/commands/ruok").status == 200);
+}
+
+TEST_CASE("during a restore, only the shell's request for a snapshot is refused with 200") {
+  Asked asked;
+  asked.status.serving = false;
+  const HttpCommands commands("/commands", "3.9.5", asked, asked.trace_mask);
+  const http::Request shell{
+      "GET", {"/commands/snapshot", {{"confirm", "true"}}}, "digest a:b", "127.0.0.1", ""};
+  CHECK(commands.refuse(shell)().status == 503);
+  asked.status.restoring = true;
+  CHECK(commands.refuse(shell)().status == 200);
+  CHECK(asked.ask("GET", "/commands/snapshot").status == 503);
+}
+
 TEST_CASE("a refusal has the headers that RFC 9110 requires") {
   Asked asked;
   CHECK(asked.ask("POST", "/commands/shed", "", "").headers.at(0).first == "WWW-Authenticate");

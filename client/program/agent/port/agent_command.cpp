@@ -18,10 +18,10 @@
 #include "client/program/agent/port/agent.h"
 #include "client/program/shell/programs/commands.h"
 #include "client/program/shell/shell.h"
-#include "client/recipes/json_limits.h"
 #include "protocol/base/host_port.h"
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
+#include "protocol/json/document.h"
 #include "protocol/services/service_record.h"
 #include "server/discovery/catalog_paths.h"
 
@@ -141,9 +141,10 @@ Status read_paths(const shell::Arguments& arguments, AgentOptions& options) {
   if (arguments.has("--config-dir") && options.registrar.config_directory.empty())
     return make_fault("--config-dir: the path is empty");
   const std::string& payload = options.registrar.payload = arguments.text("--payload", "null");
-  if (arguments.has("--payload") &&
-      (recipes::json_excess(payload, 16 << 10) || !shell::Json::parse(payload, nullptr, false).is_object()))
-    return make_fault("--payload: expected a JSON object of at most 16 KiB");
+  if (arguments.has("--payload")) {
+    const auto object = json::read_object("--payload: the value", payload, {.max_bytes = 16 << 10});
+    if (!object) return object.fault();
+  }
   return ok_status();
 }
 

@@ -11,6 +11,7 @@
 #include "client/program/shell/input/interrupt.h"
 #include "client/program/shell/output/progress.h"
 #include "protocol/base/text.h"
+#include "protocol/json/document.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -24,7 +25,7 @@ constexpr std::chrono::milliseconds kInterruptPoll{100};
 // nothing.
 constexpr std::chrono::hours kRestorePatience{24};
 constexpr uint64_t kMostResultBytes = 8 << 20;
-constexpr uint64_t kMostQueryBytes = 256 << 20;  // `connections` lists every client
+constexpr uint64_t kMostQueryBytes = json::kResponse.max_bytes;  // `connections` lists every client
 constexpr std::chrono::minutes kRateLimitPatience{15};
 constexpr std::chrono::milliseconds kLeastRetryDelay{100};
 constexpr std::chrono::milliseconds kMostRetryDelay{30'000};
@@ -33,7 +34,7 @@ constexpr std::chrono::seconds kSilentWait{5};  // a cron job should not send ma
 
 // {"command":"snapshot","error":"..."}; empty if the body has no such text.
 std::string error_in(const std::string& body) {
-  const Json answer = Json::parse(body, nullptr, false);
+  const Json answer = json::read_or_null(body, json::kResponse);
   const bool has_text = answer.is_object() && answer.contains("error") && answer["error"].is_string();
   return has_text ? answer["error"].get<std::string>() : "";
 }
@@ -189,9 +190,10 @@ Result<Json> AdminPort::query(std::string_view command) {
   Error error = send_head("GET", command, 0, false);
   if (!error) error = receive_all();
   if (error) return Fault{loss_text(error, false)};
-  Json answer = Json::parse(client_->take_body(), nullptr, false);
-  if (!answer.is_object()) answer = Json::object();
-  return {std::move(answer)};
+  Result<Json> answer = json::read_object("its response", client_->take_body(), json::kResponse);
+  if (answer) return answer;
+  if (answer.fault().kind == FaultKind::too_large) return make_fault("{}: {}", name_, answer.fault().message);
+  return Result<Json>(Json::object());
 }
 
 bool AdminPort::note_rate_limit() {
@@ -231,14 +233,16 @@ ExitCode AdminPort::wait_for_rate_limit() {
 ExitCode AdminPort::refused(unsigned status, const std::string& body) {
   std::string why = error_in(body);
   // Both Apache ZooKeeper and Paddock give a disabled command's response no error text.
-  if (why.empty() && status == 503 && Json::parse(body, nullptr, false).contains("command"))
+  if (why.empty() && status == 503 && json::read_or_null(body, json::kResponse).contains("command"))
     why = "it is disabled in zoo.cfg (admin.snapshot.enabled, admin.restore.enabled)";
   if (why.empty()) {
     why = fmt::format("status {}{}", status, status == 404 ? kAdminPortAdvice : "");
     if (status >= 500 && client_->header("Content-Type").starts_with("text/plain") && !body.empty())
       why += ": " + first_line_of(body);
   }
-  is_out_of_service_ = status == 200;
+  // ZooKeeper says so with status 200. A proxy or a disabled command gives 503 for another reason.
+  is_out_of_service_ =
+      status == 200 || (status == 503 && why.find("not currently serving") != std::string::npos);
   const bool is_denied = status == 401 || status == 403;
   if (is_denied && authorization_.starts_with(kDigestAuthorization)) {
     // The server cannot distinguish the two causes: a wrong password is just another identity.
@@ -314,7 +318,7 @@ ExitCode AdminPort::restore(std::string_view command, uint64_t bytes, const Next
   if (const Error unread = receive_all()) return lost(error ? error : unread, true);
   if (note_rate_limit()) return ExitCode::refused;
   const std::string body = client_->take_body();
-  const Json told = Json::parse(body, nullptr, false);
+  const Json told = json::read_or_null(body, json::kResponse);
   const bool is_done = client_->status() == 200 && told.is_object() && told.contains("last_zxid") &&
                        told["last_zxid"].is_number_integer();
   if (!is_done) return refused(client_->status(), body);

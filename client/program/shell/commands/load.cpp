@@ -16,6 +16,7 @@
 #include "client/program/shell/output/text_forms.h"
 #include "client/program/shell/shell.h"
 #include "protocol/base/paths.h"
+#include "protocol/json/unicode.h"
 #include "protocol/reports/load_ranking.h"
 
 namespace paddock::client::shell {
@@ -306,6 +307,9 @@ ExitCode run_limit(Shell& shell, const Arguments& arguments) {
   if (arguments.count() != (is_list ? 1 : 2))
     return shell.wrong_usage(is_list ? "limit list: too many arguments"
                                      : "limit " + task + ": expected a path, an address or a user");
+  // With a replaced character, the limit would apply to another name.
+  if (!is_list && !json::is_utf8(arguments.at(1)))
+    return shell.wrong_usage("limit: the name is not valid UTF-8; give the client's address instead");
   Inquiry inquiry(shell);
   if (const ExitCode code = inquiry.begin(arguments, arguments.text("--at")); code != ExitCode::ok)
     return code;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "client/program/shell/ensemble/ensemble.h"
+#include "protocol/json/document.h"
 
 namespace paddock::client::shell {
 
@@ -46,15 +47,16 @@ ExitCode Inquiry::ask(std::string_view command, const Json& parameters, std::vec
   ErrorCode err = ErrorCode::connection_loss;
   const Attendance* silent = nullptr;
   for (const auto& server : servers_) {
-    const Outcome<std::string> reply = server->inquire(command, parameters.dump());
+    const Outcome<std::string> reply = server->inquire(command, json::write(parameters));
     if (!reply && reply.err != ErrorCode::connection_loss) return server->refuse(reply.err);
     if (!reply) {
       silent = server.get();
       err = reply.err;
       continue;
     }
-    Json answer = Json::parse(reply.value, nullptr, false);
-    if (!answer.is_object()) return server->refuse(ErrorCode::marshalling_error);
+    Result<Json> parsed = json::read_object("its response", reply.value, json::kResponse);
+    if (!parsed) return shell_.fail(ExitCode::refused, server->name() + ": " + parsed.fault().message);
+    Json& answer = *parsed;
     if (const auto error = answer.find("error"); error != answer.end() && error->is_string())
       return shell_.fail(ExitCode::refused, server->name() + ": " + cell_text(*error));
     said.push_back({server->name(), std::move(answer)});

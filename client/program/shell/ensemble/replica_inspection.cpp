@@ -14,6 +14,7 @@
 #include "client/program/shell/ensemble/four_letter.h"
 #include "client/program/shell/output/table.h"
 #include "protocol/http/fetch.h"
+#include "protocol/json/document.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -37,7 +38,7 @@ class ReplicaInspector {
   std::string use_admin_port(uint16_t port, std::optional<int64_t> id) {
     admin_port_ = port;
     const Result<std::string> body = ask_admin_server("configuration");
-    const Json configuration = Json::parse(body ? *body : "", nullptr, false);
+    const Json configuration = json::read_or_null(body ? *body : "", json::kResponse);
     const auto found = configuration.find("server_id");
     if (id && found != configuration.end() && *found == *id) return "";
     admin_port_ = 0;

@@ -6,6 +6,7 @@
 #include "client/program/shell/ensemble/four_letter.h"
 #include "client/program/shell/output/table.h"
 #include "protocol/client/server_question.h"
+#include "protocol/json/document.h"
 #include "protocol/jute/codec.h"
 
 namespace paddock::client::shell {
@@ -48,14 +49,14 @@ Result<SessionUsers> request_session_users(const Shell& shell, const HostPort& s
   SessionUsers users;
   for (int64_t from = 0;;) {
     parameters["from"] = from;
-    const std::string body = jute::encoded(ServerQuestion{"sessions", parameters.dump()});
+    const std::string body = jute::encoded(ServerQuestion{"sessions", json::write(parameters)});
     const auto reply = connection.call<std::string>([body](Client& client, Callback<std::string> done) {
       client.raw(kAskServer, body, std::move(done));
     });
     if (reply.err == ErrorCode::no_auth)
       return make_fault("the users of sessions are shown only to administrators and readers");
     const auto text = reply ? jute::decoded<Text>(reply.value) : std::nullopt;
-    const Json page = Json::parse(text ? text->view() : "", nullptr, false);
+    const Json page = json::read_or_null(text ? text->view() : "", json::kResponse);
     if (const std::string error = string_field(page, "error"); !error.empty())
       return make_fault("{}", cell_text(error));
     if (!page.contains("sessions")) return make_fault("the server did not list the users; try again");

@@ -10,6 +10,7 @@
 #include "client/program/shell/ensemble/four_letter.h"
 #include "client/program/shell/output/table.h"
 #include "protocol/client/server_question.h"
+#include "protocol/json/document.h"
 #include "protocol/jute/codec.h"
 #include "protocol/membership/membership_lines.h"
 #include "protocol/reports/health.h"
@@ -100,7 +101,7 @@ std::vector<ServerReport> examine_servers(const std::vector<HostPort>& addresses
 std::map<int64_t, ServerReport> relayed_reports(const HostPort& server, const ConnectionOptions& options) {
   const auto reply = request_once(server, options, kAskServer, jute::encoded(ServerQuestion{"status", ""}));
   const auto text = reply ? jute::decoded<Text>(reply->body) : std::nullopt;
-  const Json answer = Json::parse(text ? text->view() : "", nullptr, false);
+  const Json answer = json::read_or_null(text ? text->view() : "", json::kResponse);
   std::map<int64_t, ServerReport> relayed;
   if (!answer.is_object() || !answer.contains("reports")) return relayed;
   for (const Json& one : answer["reports"]) {

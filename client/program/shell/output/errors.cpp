@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "client/program/shell/exit_code.h"
+#include "protocol/json/document.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -93,7 +94,7 @@ void set_error_format(Format format) {
 
 void print_error(const ErrorReport& report) {
   if (error_format == Format::json) {
-    print_notice(error_json(report).dump(-1, ' ', false, Json::error_handler_t::replace));
+    print_notice(json::write(error_json(report)));
   } else {
     const std::string message = for_standard_error(report.message);
     write_error_line(wants_colours(STDERR_FILENO) ? painted("red", message) : message);

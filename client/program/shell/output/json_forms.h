@@ -7,13 +7,13 @@
 
 #include "client/client.h"
 #include "client/program/shell/output/table.h"
+#include "protocol/json/unicode.h"
 
 namespace paddock::client::shell {
 
 // "0x1f"
 std::string hex_text(int64_t number);
-// Well-formed UTF-8, so that it may stand in JSON as it is.
-bool is_utf8(std::string_view bytes);
+using json::is_utf8;
 
 Json stat_json(const Stat& stat);
 // Permissions are letters, or a number where it holds more than those stand for.

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "protocol/json/document.h"
+
 namespace paddock::client::shell {
 namespace {
 
@@ -88,7 +90,7 @@ void Output::line(std::string_view text) {
 
 void Output::show(std::string_view plain, const Json& document) {
   if (format_ == Format::plain) return line(plain);
-  if (format_ == Format::json) return line(document.dump(-1, ' ', false, Json::error_handler_t::replace));
+  if (format_ == Format::json) return line(json::write(document));
   if (const std::string text = document_text(document); !text.empty()) line(text);
 }
 

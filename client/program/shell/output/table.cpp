@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "protocol/json/document.h"
+
 namespace paddock::client::shell {
 namespace {
 
@@ -97,7 +99,7 @@ std::string cell_text(const Json& value) {
     for (const Json& item : value) text += (text.empty() ? "" : ",") + cell_text(item);
     return text;
   }
-  if (!value.is_string()) return value.dump();
+  if (!value.is_string()) return json::write(value);
   std::string text;
   for (const char c : value.get_ref<const std::string&>()) {
     if (static_cast<unsigned char>(c) >= ' ' && c != '\x7f') {

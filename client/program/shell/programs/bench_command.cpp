@@ -5,6 +5,7 @@
 #include "client/program/bench/bench.h"
 #include "client/program/shell/connection_diagnosis.h"
 #include "client/program/shell/programs/commands.h"
+#include "protocol/json/document.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -59,8 +60,9 @@ Status read_bench_flags(const Arguments& arguments, bench::BenchOptions& load) {
 
 ExitCode show_bench_report(Shell& shell, const bench::Report& report, const std::string& file) {
   const Json document = bench::to_json(report);
-  file == "-" ? shell.out().raw(document.dump(2) + '\n') : shell.out().show(bench::to_text(report), document);
-  if (!file.empty() && file != "-" && !(std::ofstream(file) << document.dump(2) << '\n' << std::flush))
+  const std::string text = json::write(document, {.indent = 2}) + '\n';
+  file == "-" ? shell.out().raw(text) : shell.out().show(bench::to_text(report), document);
+  if (!file.empty() && file != "-" && !(std::ofstream(file) << text << std::flush))
     return shell.fail(ExitCode::refused, "bench: cannot write " + file);
   return report.errors == 0 ? ExitCode::ok : ExitCode::refused;
 }

@@ -11,6 +11,7 @@
 #include "protocol/base/host_port.h"
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
+#include "protocol/json/unicode.h"
 #include "protocol/services/service_record.h"
 
 namespace paddock::client::shell {
@@ -107,8 +108,7 @@ class ServiceFlags : public cli::FlagReader {
   // JSON would silently replace bytes that are not UTF-8.
   void require_text(const std::string& flag, const std::string& text) {
     if (text.empty()) fail(flag + ": the value is empty");
-    if (Json::parse(recipes::json_text(text)).get<std::string>() != text)
-      fail(flag + ": the value is not valid UTF-8");
+    if (!json::is_utf8(text)) fail(flag + ": the value is not valid UTF-8");
   }
 
   std::pair<std::string, std::string> split_entry(const char* flag, const std::string& entry,

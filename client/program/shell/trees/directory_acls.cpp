@@ -12,6 +12,7 @@
 #include "client/program/shell/trees/directory_tree.h"
 #include "client/program/shell/trees/json_tree_parser.h"
 #include "protocol/base/paths.h"
+#include "protocol/json/document.h"
 
 namespace paddock::client::shell {
 namespace fs = std::filesystem;
@@ -105,7 +106,7 @@ Status DirectoryAcls::save() const {
     put_text(object, "path", path);
     if (path.empty()) object["data"] = kAclFormatMark;
     if (const auto& acl = listed(path); !acl.empty()) object["acl"] = acl_json(acl);
-    return object.dump();
+    return json::write(object);
   };
   OutputFile output(file_);
   Status written = output.write("[\n" + entry(""));

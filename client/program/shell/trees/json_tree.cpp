@@ -2,6 +2,7 @@
 
 #include "client/program/shell/input/interrupt.h"
 #include "client/program/shell/output/json_forms.h"
+#include "protocol/json/document.h"
 
 namespace paddock::client::shell {
 
@@ -42,7 +43,7 @@ ExitCode JsonSink::write(const std::string& text) {
 
 ExitCode JsonSink::put(const tree::Node& node) {
   if (node.state == tree::State::omitted) return ExitCode::ok;
-  return write((counts_.created++ == 0 ? "[\n" : ",\n") + tree_node_json(node).dump());
+  return write((counts_.created++ == 0 ? "[\n" : ",\n") + json::write(tree_node_json(node)));
 }
 
 ExitCode JsonSink::finish() {

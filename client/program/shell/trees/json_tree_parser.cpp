@@ -3,18 +3,19 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <istream>
 #include <optional>
 #include <span>
+#include <streambuf>
 #include <unordered_set>
 
-#include "client/program/shell/output/table.h"
 #include "client/program/shell/output/text_forms.h"
 #include "client/program/shell/trees/subtree.h"
 #include "protocol/base/base64.h"
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
 #include "protocol/config/text_file.h"
+#include "protocol/json/document.h"
+#include "protocol/json/events.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -98,7 +99,7 @@ std::string excerpt_of(std::string_view text) {
   constexpr size_t kLongest = 100;
   const std::string shown =
       text.size() > kLongest ? std::string(text.substr(0, kLongest)) + "..." : std::string(text);
-  return Json(shown).dump(-1, ' ', false, Json::error_handler_t::replace);
+  return json::write_string(shown);
 }
 
 // Accepts more than is_valid_path(): old servers hold names that no current server would create.
@@ -111,34 +112,27 @@ bool is_tree_path(std::string_view path) {
   });
 }
 
-// Extracts the cause from the library's message, which also quotes the input.
-std::string syntax_error_text(std::string_view message) {
-  if (const size_t dash = message.find(" - "); dash != std::string_view::npos) {
-    message.remove_prefix(dash + 3);
-    return fmt::format("invalid JSON: {}", message.substr(0, message.find("; last read")));
-  }
-  return "invalid JSON: a number is out of range";
-}
-
 // Receives the parser's events and builds the nodes. Each event returns false after a fault.
-class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
+class JsonTreeBuilder final : public json::Handler {
  public:
   JsonTreeBuilder(JsonInput& input, const JsonTreeRules& rules) : input_(input), rules_(rules) {}
 
-  Result<tree::PackedNodes> finish() {
-    if (const auto& fault = input_.fault(); fault && (!fault_ || is_syntax_error_)) fail(fault->message);
+  Result<tree::PackedNodes> finish(const std::optional<json::Error>& error) {
+    // An input that ends early causes a syntax error too.
+    if (const auto& fault = input_.fault(); fault && !fault_) fail(fault->message);
+    if (error && !fault_) fail("invalid JSON: " + error->cause);
     if (!fault_) check_structure();
     if (fault_) return *fault_;
     return std::move(nodes_);
   }
 
-  bool start_array(size_t) override {
+  bool start_array() override {
     if (level_ == Level::outside) return enter(Level::list);
     return level_ == Level::node && field_ == "acl" ? enter(Level::acl) : wrong_type();
   }
   bool end_array() override { return enter(level_ == Level::acl ? Level::node : Level::outside); }
 
-  bool start_object(size_t) override {
+  bool start_object() override {
     if (level_ == Level::acl) {
       node_.acl.emplace_back();
       acl_fields_.clear();
@@ -203,12 +197,6 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
   }
   bool number_float(double, const std::string&) override { return wrong_type(); }
   bool boolean(bool) override { return wrong_type(); }
-  bool binary(binary_t&) override { return wrong_type(); }
-
-  bool parse_error(size_t, const std::string&, const Json::exception& error) override {
-    is_syntax_error_ = true;
-    return fail(syntax_error_text(error.what()));
-  }
 
  private:
   enum class Level { outside, list, node, acl, acl_entry };
@@ -316,17 +304,14 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
   tree::PackedNodes nodes_;
   std::vector<size_t> lines_;  // where each of nodes_ starts
   std::optional<Fault> fault_;
-  bool is_syntax_error_ = false;
 };
 
 }  // namespace
 
 Result<tree::PackedNodes> read_json_tree(std::FILE* input, const JsonTreeRules& rules) {
   JsonInput buffer(input, rules.max_data);
-  std::istream stream(&buffer);
   JsonTreeBuilder builder(buffer, rules);
-  Json::sax_parse(stream, &builder);
-  return builder.finish();
+  return builder.finish(json::read_events(buffer, builder));
 }
 
 Result<std::vector<tree::Node>> parse_json_tree(std::string_view text, const JsonTreeRules& rules) {
