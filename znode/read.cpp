@@ -112,8 +112,7 @@ ErrorCode Reading::find(const jute::Text& path, int32_t perms, NodeIndex& node) 
   if (!passes_gate(path.view())) return ErrorCode::no_auth;
   node = state.tree().find(path.view());
   if (node == kNoNode) return ErrorCode::no_node;
-  const AclView& acl = state.acls().list(state.tree().acl(node));
-  return allows(acl, perms, who, state.options()) ? ErrorCode::ok : ErrorCode::no_auth;
+  return allows(node, perms) ? ErrorCode::ok : ErrorCode::no_auth;
 }
 
 void Reading::write_data(NodeIndex node) {

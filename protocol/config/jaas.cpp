@@ -79,13 +79,15 @@ class Scanner {
 
   Token quoted() {
     std::string value;
-    const size_t end = std::min(rest_.find_first_of("\r\n"), rest_.size());
-    for (size_t i = 1; i < end; ++i) {
+    const auto is_in_line = [&](size_t i) {
+      return i < rest_.size() && rest_[i] != '\r' && rest_[i] != '\n';
+    };
+    for (size_t i = 1; is_in_line(i); ++i) {
       if (rest_[i] == '"') {
         advance(i + 1);
         return {Token::Kind::word, std::move(value)};
       }
-      if (rest_[i] == '\\' && i + 1 < end) {
+      if (rest_[i] == '\\' && is_in_line(i + 1)) {
         add_escaped(value, ++i);
       } else {
         value += rest_[i];

@@ -108,6 +108,15 @@ Result<Member> parse_server_line(ServerId id, std::string_view value) {
   return member;
 }
 
+// The largest id stands for an observer without one, which gets a negative id. So do recovering and
+// unverified members.
+Status check_server_id(ServerId id) {
+  constexpr int64_t kLargest = INT64_MAX - 1;
+  if (id.value >= 0 && id.value <= kLargest) return ok_status();
+  return make_fault("the server id {} is reserved; use one from 0 to {} in myid and in the server.N line",
+                    id.value, kLargest);
+}
+
 bool MembershipLines::is_mine(std::string_view key) {
   return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.") ||
          key == kVersion;

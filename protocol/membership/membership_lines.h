@@ -15,6 +15,10 @@ namespace paddock::zab {
 // end mean nothing.
 Result<Member> parse_server_line(ServerId id, std::string_view value);
 
+// Fails for an id with which a server cannot join. The parsers here accept such an id, so that a stored
+// configuration that has one still opens, and the member can be removed.
+Status check_server_id(ServerId id);
+
 class MembershipLines {
  public:
   static bool is_mine(std::string_view key);

@@ -53,6 +53,13 @@ Status read_dynamic_file(Config& config, const std::string& file, const std::str
   }
   auto membership = ensemble.finish();
   if (!membership) return make_fault("{}: {}", path, membership.fault().message);
+  // Servers write this file. They must start, or nobody could remove the member.
+  for (const auto& [id, member] : membership->members) {
+    if (const Status usable = zab::check_server_id(id); !usable) {
+      config.remarks.push_back(
+          fmt::format("{}: {}. Remove it with reconfig -remove {}", path, usable.fault().message, id.value));
+    }
+  }
   config.membership = std::move(*membership);
   if (config.membership.version == 0) config.membership.version = version_of_file_name(path);
   return validate(config, file, false);
@@ -93,6 +100,8 @@ Status read_myid(Config& config, const CommandLine& command_line) {
     return make_fault("{}: '{}' is not a number without blanks", path,
                       text->substr(0, text->find_first_of("\r\n")));
   }
+  if (const Status usable = zab::check_server_id(ServerId{*id}); !usable)
+    return make_fault("{}: {}", path, usable.fault().message);
   if (!config.membership.members.contains(ServerId{*id})) {
     const auto line = config.property("paddock.ownServer");
     if (!line) return make_fault("{}: there is no server.{} line for myid {}", path, *id, *id);

@@ -12,12 +12,20 @@ namespace {
 
 // Stands for what only a shell could tell.
 constexpr char kUnknown = '\x01';
+// Of all values that a script reads. Without it, forty lines of A=$A$A would fill the memory.
+constexpr size_t kMaxExpandedBytes = 16 << 20;
 
-bool is_name(std::string_view text) {
+// The name with which `text` begins, or nothing.
+std::string_view leading_name(std::string_view text) {
   const auto fits = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (c >= '0' && c <= '9');
   };
-  return !text.empty() && (text[0] < '0' || text[0] > '9') && std::all_of(text.begin(), text.end(), fits);
+  if (text.empty() || (text[0] >= '0' && text[0] <= '9')) return {};
+  return {text.begin(), std::find_if_not(text.begin(), text.end(), fits)};
+}
+
+bool is_name(std::string_view text) {
+  return !text.empty() && leading_name(text).size() == text.size();
 }
 
 // Cuts a script into commands of words, with quotes removed and variables put in.
@@ -48,6 +56,15 @@ class Commands {
     return command;
   }
 
+  // The value is unknown once the script has read too much.
+  std::string value_of(const std::string& name) {
+    if (has_read_too_much()) return std::string(1, kUnknown);
+    std::string value = variables_.get(name);
+    expanded_bytes_ += value.size();
+    return value;
+  }
+  bool has_read_too_much() const { return expanded_bytes_ > kMaxExpandedBytes; }
+
  private:
   char take() {
     const char c = rest_.front();
@@ -62,6 +79,7 @@ class Commands {
         take();
       } else if (rest_.front() == '#') {
         while (!rest_.empty() && rest_.front() != '\n') take();
+        if (rest_.empty()) return;
       } else if (rest_.front() == '\n' || rest_.front() == ';' || rest_.front() == '&' ||
                  rest_.front() == '|') {
         depends_ = rest_.starts_with("&&") || rest_.starts_with("||");
@@ -123,27 +141,26 @@ class Commands {
       rest_.remove_prefix(end + 1);
       return of_braces(inner);
     }
-    size_t end = 0;
-    while (end < rest_.size() && is_name(rest_.substr(0, end + 1))) ++end;
-    const std::string name(rest_.substr(0, end));
-    rest_.remove_prefix(end);
-    return name.empty() ? std::string(1, kUnknown) : variables_.get(name);
+    const std::string name(leading_name(rest_));
+    rest_.remove_prefix(name.size());
+    return name.empty() ? std::string(1, kUnknown) : value_of(name);
   }
 
   // NAME, NAME-text and NAME:-text.
-  std::string of_braces(std::string_view inner) const {
+  std::string of_braces(std::string_view inner) {
     const size_t end = std::min(inner.find_first_of(":-"), inner.size());
     const std::string_view name = inner.substr(0, end);
     std::string_view otherwise = inner.substr(end);
     if (otherwise.starts_with(':')) otherwise.remove_prefix(1);
     const bool is_known = is_name(name) && (end == inner.size() || otherwise.starts_with('-'));
     if (!is_known) return std::string(1, kUnknown);
-    const std::string value = variables_.get(std::string(name));
+    const std::string value = value_of(std::string(name));
     return value.empty() && !otherwise.empty() ? std::string(otherwise.substr(1)) : value;
   }
 
   std::string_view rest_;
   const ShellVariables& variables_;
+  size_t expanded_bytes_ = 0;
   int line_ = 1;
   bool at_end_ = false;
   bool depends_ = false;
@@ -165,13 +182,14 @@ bool names_flags(const std::string& word) {
   return word.starts_with("JVMFLAGS") || word.starts_with("SERVER_JVMFLAGS");
 }
 
-void assign(const std::string& word, ShellVariables& variables) {
+void assign(const std::string& word, Commands& commands, ShellVariables& variables) {
   const size_t equals = word.find('=');
   std::string name = word.substr(0, equals);
   const bool appends = name.ends_with('+');
   if (appends) name.pop_back();
   if (!is_name(name)) return;
-  variables.set(name, (appends ? variables.get(name) : "") + word.substr(equals + 1));
+  std::string value = (appends ? commands.value_of(name) : "") + word.substr(equals + 1);
+  if (!commands.has_read_too_much()) variables.set(name, std::move(value));
 }
 
 // The flags without those options that only a shell could tell.
@@ -209,7 +227,7 @@ void read_java_env(std::string_view text, const std::string& file, ShellVariable
     while (word != command.words.end() && is_only_a_lead(*word)) ++word;
     for (; word != command.words.end() && word->find('=') != std::string::npos; ++word) {
       if (depth == 0 && !command.depends) {
-        assign(*word, variables);
+        assign(*word, commands, variables);
       } else if (names_flags(*word)) {
         remarks.push_back(
             fmt::format("{}: {}: ignored: it depends on a condition, and no shell is run; give its -D "
@@ -217,8 +235,17 @@ void read_java_env(std::string_view text, const std::string& file, ShellVariable
                         place, word->substr(0, word->find('='))));
       }
     }
-    for (const char* name : {"SERVER_JVMFLAGS", "JVMFLAGS"})
-      variables.set(name, without_unknown(variables.get(name), place, remarks));
+    for (const char* name : {"SERVER_JVMFLAGS", "JVMFLAGS"}) {
+      const std::string flags = commands.has_read_too_much() ? variables.get(name) : commands.value_of(name);
+      variables.set(name, without_unknown(flags, place, remarks));
+    }
+    if (commands.has_read_too_much()) {
+      remarks.push_back(
+          fmt::format("{}: the rest of the file is ignored: its variables expand to more than {} MiB; give its "
+                      "-D options to paddockd",
+                      place, kMaxExpandedBytes >> 20));
+      return;
+    }
   }
 }
 

@@ -17,6 +17,16 @@ std::string letters_of(std::string_view key) {
   return letters;
 }
 
+// Each known key with its letters.
+const std::vector<std::pair<std::string_view, std::string>>& known_spellings() {
+  static const auto all = [] {
+    std::vector<std::pair<std::string_view, std::string>> spellings;
+    for (const KnownKey& each : known_keys()) spellings.emplace_back(each.name, letters_of(each.name));
+    return spellings;
+  }();
+  return all;
+}
+
 std::string nearest_member_key(const std::string& letters) {
   for (const std::string_view group : {"server", "weight", "group"}) {
     if (letters.starts_with(group) && parse_number(letters.substr(group.size())))
@@ -34,12 +44,13 @@ std::string nearest_key(std::string_view key) {
   const size_t allowed = letters.size() < 6 ? 0 : letters.size() < 10 ? 1 : 2;
   std::string nearest;
   size_t least = allowed + 1;
-  for (const KnownKey& each : known_keys()) {
-    const bool lacks_its_group = !key.empty() && each.name.ends_with("." + std::string(key));
-    const size_t slips = lacks_its_group ? allowed : edit_distance(letters, letters_of(each.name), allowed);
+  const std::string in_group = "." + std::string(key);
+  for (const auto& [name, its_letters] : known_spellings()) {
+    const bool lacks_its_group = !key.empty() && name.ends_with(in_group);
+    const size_t slips = lacks_its_group ? allowed : edit_distance(letters, its_letters, allowed);
     if (slips >= least) continue;
     least = slips;
-    nearest = each.name;
+    nearest = name;
   }
   return nearest;
 }

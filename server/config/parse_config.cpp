@@ -119,6 +119,9 @@ Status apply_line(Config& config, zab::MembershipLines& ensemble, const Property
     close_empty_address(config, *field, place);
     return ok_status();
   }
+  if (const auto id = key.starts_with("server.") ? parse_number(key.substr(key.find('.') + 1)) : std::nullopt) {
+    if (Status usable = zab::check_server_id(ServerId{*id}); !usable) return usable;
+  }
   if (zab::MembershipLines::is_mine(key)) return ensemble.add(key, value);
   const KnownKey* const known = find_known_key(key);
   const ValueKind kind = known == nullptr ? ValueKind::text : known->kind;

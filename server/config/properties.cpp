@@ -136,11 +136,12 @@ Result<std::vector<PropertyLine>> parse_properties(std::string_view text) {
     if (first.empty() || first.front() == '#' || first.front() == '!') continue;
     const int line = lines.number();
     std::string logical(first);
-    while (ends_in_continuation(logical)) {
+    for (std::string_view last = first; ends_in_continuation(last);) {
       auto more = lines.next();
       if (!more) break;
       logical.pop_back();
-      logical += without_leading_blanks(*more);
+      last = without_leading_blanks(*more);
+      logical += last;
     }
     auto property = split_logical_line(logical, line);
     if (!property) return property.fault();

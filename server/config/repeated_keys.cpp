@@ -1,6 +1,6 @@
 #include "server/config/repeated_keys.h"
 
-#include <algorithm>
+#include <map>
 
 #include "protocol/base/text.h"
 
@@ -25,15 +25,15 @@ std::string remark_on_repeated(const std::string& file, const PropertyLine& line
 
 std::vector<PropertyLine> last_of_each(const std::vector<PropertyLine>& lines, const std::string& file,
                                        std::vector<std::string>& remarks) {
+  std::map<std::string, const PropertyLine*> last_lines;
+  for (const PropertyLine& line : lines) last_lines[same_name(line.key)] = &line;
   std::vector<PropertyLine> kept;
-  for (auto line = lines.begin(); line != lines.end(); ++line) {
-    const std::string name = same_name(line->key);
-    const auto last = std::find_if(lines.rbegin(), std::make_reverse_iterator(line + 1),
-                                   [&](const PropertyLine& later) { return same_name(later.key) == name; });
-    if (last == std::make_reverse_iterator(line + 1)) {
-      kept.push_back(*line);
+  for (const PropertyLine& line : lines) {
+    const PropertyLine* const last = last_lines.at(same_name(line.key));
+    if (last == &line) {
+      kept.push_back(line);
     } else {
-      remarks.push_back(remark_on_repeated(file, *line, *last));
+      remarks.push_back(remark_on_repeated(file, line, *last));
     }
   }
   return kept;

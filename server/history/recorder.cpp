@@ -288,7 +288,10 @@ bool Recorder::has_room_for(const std::vector<Touched>& named,
   const znode::Tree& tree = state_->tree();
   const size_t room = room_bytes_ - closed_bytes_;
   size_t bytes = (named.size() + owned.size()) * kMostRecordOverhead;
-  if (bytes + 2 * static_cast<size_t>(tree.data_bytes()) <= room) return true;  // saves the lookups
+  // Nodes share an ACL in the tree, but each record has a copy.
+  const size_t most_acl_bytes = (named.size() + owned.size()) * state_->acls().largest_bytes();
+  if (bytes + most_acl_bytes + 2 * static_cast<size_t>(tree.data_bytes()) <= room)
+    return true;  // saves the lookups
   const auto add = [&](znode::NodeIndex node) {
     const Image image = image_of(*state_, node);
     bytes += image.data.size() + image.acl.size();

@@ -116,6 +116,7 @@ class Http1Session final : public Session {
   std::unique_ptr<Exchange> exchange_;
   uint32_t number_ = 0;  // of the request, which serves as its stream id
   Instant head_due_ = kNever;
+  size_t head_bytes_ = 0;  // of the request line and the headers so far
   Instant idle_since_;
   std::string own_output_;  // what is not part of an exchange's response
   Framing framing_ = Framing::none;
@@ -136,6 +137,7 @@ void Http1Session::next_request() {
   exchange_.reset();
   idle_since_ = responder_.thread.now;
   framing_ = Framing::none;
+  head_bytes_ = 0;
   parser_.emplace(responder_);
   parser_->header_limit(static_cast<uint32_t>(limits().max_header_bytes));
   parser_->body_limit(std::numeric_limits<uint64_t>::max());  // the exchange has the limit
@@ -154,13 +156,18 @@ void Http1Session::parse() {
     if (!exchange_ && head_due_ == kNever)
       head_due_ = responder_.thread.now.plus_ms(limits().head_timeout_ms);
     beast::error_code error;
-    used += parser_->put(boost::asio::const_buffer(input_.data() + used, input_.size() - used), error);
+    const size_t taken =
+        parser_->put(boost::asio::const_buffer(input_.data() + used, input_.size() - used), error);
+    used += taken;
+    // Beast's own limit does not count the lines that an earlier call has consumed.
+    if (!exchange_) head_bytes_ += taken;
     const bool needs_more = error == beast::http::error::need_more;
     // Depending on its version, Beast does not limit the header of a chunk, or reports a bad extension. The
     // first two bytes can be the end of the previous chunk.
     const bool is_long_chunk_header =
         error == beast::http::error::bad_chunk_extension && input_.find('\n', used + 2) == std::string::npos;
-    if (is_long_chunk_header || (needs_more && input_.size() - used > limits().max_header_bytes))
+    const size_t waiting = needs_more ? input_.size() - used : 0;
+    if (is_long_chunk_header || std::max(head_bytes_, waiting) > limits().max_header_bytes)
       return reject(431, "header limit exceeded");
     if (needs_more) break;
     if (error) return reject(error == beast::http::error::header_limit ? 431 : 400, error.message());

@@ -39,7 +39,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const znode::AclView asked{client::Acl{data[0] & client::kPermAll, {scheme, id}}};
   znode::allows(asked, client::kPermRead, who, options);
   znode::AclView fixed;
-  if (znode::fix_up_acl(asked, who, options, fixed) != ErrorCode::ok) return 0;
+  const bool is_valid = znode::fix_up_acl(asked, who, options, fixed) == ErrorCode::ok;
+  fuzz::note(is_valid);
+  if (!is_valid) return 0;
   PADDOCK_CHECK(fixed.size() > 0, "an entry is accepted, and is lost");
   znode::AclView again;
   PADDOCK_CHECK(znode::fix_up_acl(fixed, who, options, again) == ErrorCode::ok && again == fixed,

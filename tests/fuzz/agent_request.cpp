@@ -75,6 +75,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const Request request = parse_request({std::string(line.substr(0, space)), *target, "", "", body}, node);
   if (const auto* local = std::get_if<LocalRequest>(&request)) check_registration(*local, node, body);
   const auto* command = std::get_if<Command>(&request);
+  fuzz::note(command != nullptr || std::holds_alternative<LocalRequest>(request));
   if (const auto* put = std::get_if<PutKey>(command)) check_key(*put);
   if (const auto* txn = std::get_if<KeyTxn>(command)) check_txn(*txn);
   if (const auto* creation = std::get_if<CreateSession>(command)) {

@@ -8,6 +8,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes = fuzz::text_of(data, size);
   size_t consumed = 0;
   const auto packet = quorum::decode_auth_packet(bytes, consumed);
+  fuzz::note(packet);
   if (!packet) return 0;
   PADDOCK_CHECK(quorum::begins_auth_packet(bytes), "a packet that does not begin as one");
   if (!*packet) {

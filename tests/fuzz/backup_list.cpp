@@ -15,6 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string sealed = lines + "sha256 " + client::shell::sha256_of(lines) + "\n";
   for (const std::string& text : {lines, sealed}) {
     const auto backup = client::shell::decode_backup(text);
+    fuzz::note(backup, text == sealed ? "" : "unsealed");
     if (!backup.ok()) continue;
     const auto again = client::shell::decode_backup(client::shell::encode_backup(*backup));
     PADDOCK_CHECK(again.ok() && *again == *backup, "a backup of {} blocks does not come back",

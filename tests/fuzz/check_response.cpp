@@ -6,6 +6,7 @@ using namespace paddock;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto head = recipes::parse_response_head(fuzz::text_of(data, size));
+  fuzz::note(head && head->has_value());
   if (!head || !head->has_value()) return 0;
   const auto next =
       recipes::resolve_location(recipes::parse_check_url("http://a/b/c?d").value(), (*head)->location);

@@ -30,7 +30,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     if (!znode::load_entry(state, key, take_piece(rest)).ok()) return 0;
   }
   const Zxid applied{7};
-  if (!state.finish_load(applied, state.checksum()).ok()) return 0;
+  const Status first = state.finish_load(applied, state.checksum());
+  fuzz::note(first);
+  if (!first) return 0;
   znode::State again(options);
   again.begin_load();
   const znode::Delta whole = state.full_delta();

@@ -14,9 +14,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (const std::string& file : {input, store::file_of_one_record(input)}) {
     znode::Delta entries;
     store::decode_batches(file, entries);
+    fuzz::note(!entries.entries.empty(), file == input ? "file" : "batch");
     PADDOCK_CHECK(entries.bytes <= file.size(), "a log holds more than its size");
     store::RecordsEnd end = store::RecordsEnd::complete;
     const auto manifest = store::decode_manifest(file, end);
+    fuzz::note(manifest, file == input ? "file" : "manifest");
     if (!manifest) continue;
     const auto again = store::decode_manifest(store::encode_manifest(*manifest), end);
     PADDOCK_CHECK(

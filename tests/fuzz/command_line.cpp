@@ -10,6 +10,7 @@ using namespace paddock::client;
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto words = split(fuzz::text_of(data, size), '\n');
   const cli::Invocation line = cli::parse_command_line(shell::command_table(), {words.begin(), words.end()});
+  fuzz::note(line.error.empty());
   cli::complete_word(shell::command_table(), cli::global_options(), line, words.back());
   if (line.command == nullptr || line.wants_help || !line.error.empty()) return 0;
   const size_t count = line.arguments.count();

@@ -38,6 +38,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   request.body = fuzz::text_of(data, size);
   for (const char* name : {"change", "nodes", "listings", "instances"}) {
     const auto question = console::question_of(name, request);
+    fuzz::note(question, name);
     if (!question) continue;
     PADDOCK_CHECK(!question->frames.empty(), "a question asks for nothing");
     for (const console::RequestFrame& frame : question->frames)

@@ -21,6 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
        {FilterSchema::node, FilterSchema::service, FilterSchema::check, FilterSchema::catalog_entry,
         FilterSchema::health_entry, FilterSchema::member}) {
     const auto filter = Filter::parse(text, schema);
+    fuzz::note(filter, schema == FilterSchema::service ? "" : "other");
     if (!filter) continue;
     FilterEntry without_key = full;
     without_key.meta = without_key.node_meta = nullptr;

@@ -13,6 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto target = http::parse_target(fuzz::text_of(data, size));
   if (!target) return 0;
   const auto parsed = catalog::parse_query("GET", *target, "dc1");
+  fuzz::note(std::holds_alternative<catalog::Query>(parsed));
   if (const auto* query = std::get_if<catalog::Query>(&parsed)) {
     PADDOCK_CHECK(query->wait_ms > 0 && query->wait_ms <= catalog::kMaxWaitMs, "it waits {} ms",
                   query->wait_ms);

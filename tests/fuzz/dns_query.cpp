@@ -42,6 +42,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view query = fuzz::text_of(data, size);
   const std::string_view response = filled_zone().answer(query, false).bytes;
   if (response.empty()) return 0;
+  fuzz::note(catalog::parse_dns_query(query)->refusal == catalog::DnsCode::no_error);
   const size_t limit = catalog::parse_dns_query(query)->edns_size ? catalog::kMaxDnsUdpBytes : 512;
   PADDOCK_CHECK(response.size() <= limit && response.starts_with(query.substr(0, 2)),
                 "a response of {} bytes", response.size());

@@ -16,6 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   tests::AllocationMeter meter;
   const auto hello = quorum::decode_hello(bytes, consumed);
   fuzz::pay_fairly(meter, size);
+  fuzz::note(hello);
   if (!hello.ok()) return 0;
   PADDOCK_CHECK(consumed <= size && hello->has_value() == (consumed > 0), "{} of {} bytes consumed", consumed,
                 size);

@@ -11,6 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   tests::AllocationMeter meter;
   auto notification = quorum::decode_notification(fuzz::text_of(data, size));
   fuzz::pay_fairly(meter, size);
+  fuzz::note(notification);
   const auto refusal = quorum::decode_refusal(fuzz::text_of(data, size));
   const auto identity = quorum::decode_identity(fuzz::text_of(data, size));
   PADDOCK_CHECK(!notification.ok() || (!refusal && !identity), "a frame has two meanings");

@@ -13,6 +13,7 @@ namespace {
 // No value may add a line of its own, and the next start must find the same members.
 void check_translation(const etcd_entry::Flags& flags, const etcd_entry::Environment& environment) {
   const auto translation = etcd_entry::translate(flags, environment, {});
+  fuzz::note(translation, "translation");
   if (!translation) return;
   const std::string text = translation->config_text();
   const auto lines = config::parse_properties(text);
@@ -30,8 +31,9 @@ void check_translation(const etcd_entry::Flags& flags, const etcd_entry::Environ
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text = fuzz::text_of(data, size);
   std::vector<std::string> notices;
-  if (const auto flags = etcd_entry::parse_config_file(text, "etcd.yml", notices))
-    check_translation(*flags, {});
+  const auto flags = etcd_entry::parse_config_file(text, "etcd.yml", notices);
+  fuzz::note(flags, "yaml");
+  if (flags) check_translation(*flags, {});
 
   std::vector<std::string> words;
   etcd_entry::Environment environment;

@@ -1,5 +1,6 @@
 // The input of the etcd port: HTTP/2 if it begins with the preface, and HTTP/1.1 otherwise. The
-// first byte is the number of bytes that arrive at a time. The service returns each request as its response.
+// first byte is the number of bytes that arrive at a time, or 255 for a full read. The service returns each
+// request as its response.
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -19,6 +20,7 @@ class EchoService {
       outbox.observe(event);
       if (event.kind == Kind::open) {
         PADDOCK_CHECK(seen_.insert(event.call).second, "a call was opened twice");
+        fuzz::note(true);
         if (etcd::info_of(event.method).streaming == etcd::Streaming::none) {
           outbox.reply(event.call, std::move(event.message));
         } else {
@@ -45,7 +47,7 @@ class EchoService {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   std::string_view input = fuzz::text_of(data, size).substr(1);
-  const size_t part = 1 + data[0];
+  const size_t part = data[0] == 255 ? 16384 : 1 + data[0];
   http::ThreadState thread;
   etcd::port::CallState calls;
   calls.limits.max_message_bytes = 1000;

@@ -12,6 +12,7 @@ namespace {
 template <class Request>
 void check_request(etcd::Method method, std::string_view json) {
   const auto bytes = etcd::request_from_json(method, json);
+  fuzz::note(bytes);
   if (!bytes) return;
   Request request;
   PADDOCK_CHECK(etcd::decode(*bytes, request) != etcd::Error::malformed_request,

@@ -7,6 +7,8 @@ using namespace paddock;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes = fuzz::text_of(data, size);
+  fuzz::note(zab::decode_directory(bytes), "directory");
+  fuzz::note(etcd::decode_roster(bytes), "roster");
   if (const auto directory = zab::decode_directory(bytes)) {
     const auto again = zab::decode_directory(zab::encode_directory(*directory));
     PADDOCK_CHECK(again && again->committed.to_text() == directory->committed.to_text(),

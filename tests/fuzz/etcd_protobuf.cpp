@@ -9,7 +9,9 @@ namespace {
 template <class Message>
 void check_message(std::string_view bytes) {
   Message message;
-  if (etcd::decode(bytes, message) != etcd::Error::ok) return;
+  const bool is_valid = etcd::decode(bytes, message) == etcd::Error::ok;
+  fuzz::note(is_valid);
+  if (!is_valid) return;
   const std::string encoded = etcd::encode(message);
   Message again;
   PADDOCK_CHECK(etcd::decode(encoded, again) == etcd::Error::ok, "an encoded message does not decode");

@@ -43,6 +43,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     return ok_status();
   });
   PADDOCK_CHECK(bytes_read <= 2 * size, "{} bytes were read from a file of {}", bytes_read, size);
+  fuzz::note(info);
   if (!info) return 0;
   const Manifest& manifest = info->manifest;
   PADDOCK_CHECK(manifest.revision >= last.first && manifest.revision >= manifest.compacted &&

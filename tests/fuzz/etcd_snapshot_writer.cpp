@@ -89,6 +89,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     again.push_back({record.kind, record.revision, record.sub, record.bytes.str()});
     return ok_status();
   });
+  fuzz::note(info);
   PADDOCK_CHECK(info.ok(), "{}", info.fault().message);
   PADDOCK_CHECK(again == records, "the records differ");
   PADDOCK_CHECK(

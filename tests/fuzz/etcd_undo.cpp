@@ -19,6 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   client::tools::BackupKeys saved("/a");
   if (!saved.add(bytes.substr(0, size / 2)) || !saved.add(bytes.substr(size / 2))) return 0;
   const auto keys = saved.finish();
+  fuzz::note(keys);
   if (!keys) return 0;
   std::string last;
   for (const client::tools::EtcdKey& key : *keys) {

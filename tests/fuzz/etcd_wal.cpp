@@ -12,6 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   etcd_snapshot::WalReader reader;
   reader.read(file);
   const etcd_snapshot::WalSummary& wal = reader.summary();
+  fuzz::note(wal.is_complete);
   PADDOCK_CHECK(std::ranges::is_sorted(wal.writes), "the writes are out of order");
   PADDOCK_CHECK(wal.writes_after(wal.last_index) == 0, "a write follows the last entry");
   return 0;

@@ -15,6 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   admin::FourLetterWords all({"*"}, false, "0", view);
   admin::FourLetterWords none({"none"}, false, "0", view);
   const bool answered = all.answer(received).has_value();
+  fuzz::note(answered);
   const bool refused = none.answer(received).has_value();
   PADDOCK_CHECK(refused || !answered, "what is a word if it is allowed is none if it is not");
   // The same bytes as the admin request of another server.

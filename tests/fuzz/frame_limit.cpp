@@ -11,6 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const FrameLimit limit(1000);
   const std::string_view begun = fuzz::text_of(data, size);
   const FrameLimit::Verdict verdict = limit.verdict(begun);
+  fuzz::note(verdict == FrameLimit::Verdict::fits);
   PADDOCK_CHECK(verdict != FrameLimit::Verdict::undecided || size < 12, "undecided after {} bytes", size);
   for (size_t part = 0; part < size; ++part) {
     const FrameLimit::Verdict earlier = limit.verdict(begun.substr(0, part));

@@ -49,6 +49,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   const std::string_view stream = fuzz::text_of(data, size).substr(1);
   const Outcome whole = split(stream, std::max<size_t>(stream.size(), 1));
+  fuzz::note(!whole.broken);
   PADDOCK_CHECK(split(stream, 1 + data[0]) == whole, "frames differ when {} bytes come at a time",
                 1 + data[0]);
   std::string again;

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <string_view>
 
 #include "protocol/base/check.h"
@@ -16,6 +17,24 @@ namespace paddock::fuzz {
 
 inline std::string_view text_of(const uint8_t* data, size_t size) {
   return {reinterpret_cast<const char*>(data), size};
+}
+
+// Where note() writes; null while fuzzing.
+inline std::FILE* verdicts = nullptr;
+
+// Reports whether a parser has accepted the input, so that large_inputs.py knows that its inputs reach it.
+// `result`: a Result, or what converts to bool. A target with several parsers names them. Only the first note
+// of each name counts.
+template <class Outcome>
+void note(const Outcome& result, const char* parser = "") {
+  if (verdicts == nullptr) return;
+  std::string_view reason;
+  if constexpr (requires { result.fault().message; }) {
+    if (!result) reason = std::string_view(result.fault().message);
+  }
+  std::fprintf(verdicts, "%s\t%s\t", parser, static_cast<bool>(result) ? "accepted" : "refused");
+  std::fwrite(reason.data(), 1, reason.size(), verdicts);
+  std::fputs("\x1f\n", verdicts);
 }
 
 inline void obey(const tests::Violation& violation) {

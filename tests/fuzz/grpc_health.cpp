@@ -14,6 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     call.take_output();
   }
   const std::optional<Status>& result = call.result();
+  fuzz::note(result.value_or(make_fault("no result")));
   if (result && !*result) PADDOCK_CHECK(result->fault().message.size() < 64, "the reason quotes the server");
   return 0;
 }

@@ -14,6 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   size_t taken = 0;
   while (const auto record = reader.next()) taken += record->path.size() + 1;
   PADDOCK_CHECK(taken <= size, "{} bytes hold records of {}", size, taken);
+  fuzz::note(taken > 0);
 
   const std::string path = "/nowhere/0000000000000001.past";
   inspect::OverlayEnv env;

@@ -22,6 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text = fuzz::text_of(data, size);
   http::is_own_name(text, {"here"});
   const auto target = http::parse_target(text);
+  fuzz::note(target);
   if (!target) return 0;
   std::string again = "/" + encode(std::string_view(target->path).substr(1));
   const char* separator = "?";

@@ -15,6 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
         "{} needs quoting", *name);
   }
   const auto inventory = init::parse_inventory(text);
+  fuzz::note(inventory);
   if (!inventory) return 0;
   PADDOCK_CHECK(init::parse_inventory(inventory->to_text()).value() == *inventory, "it changes when saved");
   const auto plan = init::make_plan(*inventory, {.directory = "prod", .hosts = {"zk4"}, .clients = {"web"}});

@@ -7,6 +7,7 @@ using namespace paddock;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto sections = config::parse_jaas(fuzz::text_of(data, size));
+  fuzz::note(sections);
   if (!sections) return 0;
   for (const auto& [name, modules] : *sections) {
     for (const auto& module : modules)

@@ -12,6 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const tests::AllocationMeter meter;
   const auto store = certs::parse_java_key_store(fuzz::text_of(data, size), "");
   fuzz::pay_fairly(meter, size, kWidening);
+  fuzz::note(store);
   if (store) {
     for (const auto& key : store->keys) (void)certs::recover_java_key(key.protected_key, "changeit");
   }

@@ -9,6 +9,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   tests::AllocationMeter meter;
   const auto entries = store::read_java_log(file);
   fuzz::pay_fairly(meter, size);
+  fuzz::note(entries);
   if (!entries.ok()) return 0;
   auto cursor = *store::JavaLogCursor::open(file);
   while (*cursor.next()) {

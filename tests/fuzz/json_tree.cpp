@@ -12,6 +12,7 @@ using namespace paddock::client::shell;
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::ignore = parse_json_tree(fuzz::text_of(data, size), {.acls_only = true});
   const auto nodes = parse_json_tree(fuzz::text_of(data, size));
+  fuzz::note(nodes);
   if (!nodes.ok()) return 0;
   std::set<std::string> seen;
   Json written = Json::array();

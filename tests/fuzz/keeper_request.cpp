@@ -48,6 +48,8 @@ class SmallServer final : public znode::WatchSink {
     zxid_ = zxid_.next();
     txn_ = preparer_.prepare({SessionId{1}, Xid{1}, type, body, &who_}, zxid_, WallTime{1}).txn;
     const auto txn = txn::decode_txn(txn_);
+    fuzz::note(!std::holds_alternative<txn::ErrorTxn>(txn->body),
+               type == keeper::kExtendedMulti ? "" : "setup");
     PADDOCK_CHECK(txn.ok(), "the transaction cannot be read");
     state_.apply(*txn, watches_, *this, result_);
     preparer_.applied(zxid_);

@@ -10,6 +10,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text = fuzz::text_of(data, size);
   const size_t end = std::min(text.find('\0'), text.size());
   auto rules = sasl::LocalNameRules::parse(text.substr(0, end));
+  fuzz::note(rules);
   if (!rules) return 0;
   const sasl::LocalNames names{std::move(*rules), "HOME", false, false};
   // An expression may take long for a long name, though not for ever: that is the operator's own.

@@ -18,6 +18,7 @@ void read_twice(std::string_view bytes, bool (*decode)(jute::Reader&, std::vecto
   tests::AllocationMeter meter;
   const bool accepted = decode(reader, items);
   fuzz::pay_fairly(meter, bytes.size(), kWidening);
+  fuzz::note(accepted);
   if (!accepted) return;
   std::string encoded;
   jute::Writer writer(encoded);

@@ -7,6 +7,7 @@ using namespace paddock;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string path(fuzz::text_of(data, size));
+  fuzz::note(is_valid_path(path));
   if (!is_valid_path(path)) return 0;
   PADDOCK_CHECK(path.front() == '/', "a path that is not absolute");
   if (path == "/") return 0;

@@ -7,5 +7,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   paddock::siege::ByteSource script(paddock::fuzz::text_of(data, size));
   paddock::siege::BesiegedServer server(script);
   while (!script.empty()) server.step();
+  paddock::fuzz::note(true);
   return 0;
 }

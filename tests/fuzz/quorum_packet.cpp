@@ -11,6 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes = fuzz::text_of(data, size);
   fuzz::obey(tests::is_read_soberly<quorum::QuorumPacket>(bytes));
   const auto packet = jute::decoded<quorum::QuorumPacket>(bytes);
+  fuzz::note(packet);
   if (!packet) return 0;
   const std::string_view carried = packet->data.view();
   fuzz::obey(tests::is_read_soberly<quorum::LearnerInfo>(carried));

@@ -10,6 +10,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string again = znode::QuotaText::parse(written).to_text();
   PADDOCK_CHECK(again == written, "{} is read as {}", written, again);
   PADDOCK_CHECK(znode::is_valid_quota_write("/a", fuzz::text_of(data, size)), "an ordinary node is refused");
-  znode::is_valid_quota_write("/zookeeper/quota/a/zookeeper_limits", fuzz::text_of(data, size));
+  fuzz::note(znode::is_valid_quota_write("/zookeeper/quota/a/zookeeper_limits", fuzz::text_of(data, size)));
   return 0;
 }

@@ -1,16 +1,18 @@
 // Runs a fuzz target over a folder of inputs, each as it is and in spoiled variants: what CI has of fuzzing,
 // with any compiler. The variants are the same in every run.
+// With --measure, it runs standard input once, and prints the verdicts and the cost (large_inputs.py).
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <string>
 #include <vector>
 
+#include "tests/fuzz/fuzz_target.h"
 #include "tests/support/records/generate.h"
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 
 namespace {
 
@@ -41,12 +43,31 @@ void replay(const std::filesystem::path& path) {
   }
 }
 
+int measure() {
+  std::string input;
+  std::vector<char> block(1 << 16);
+  while (const size_t size = std::fread(block.data(), 1, block.size(), stdin)) input.append(block.data(), size);
+  paddock::fuzz::verdicts = stdout;
+  const std::clock_t start = std::clock();
+  run(input);
+  const double seconds = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
+  // The peak that getrusage() reports includes the parent's memory at the fork.
+  std::ifstream status("/proc/self/status");
+  std::string word;
+  while (status >> word && word != "VmHWM:") {
+  }
+  status >> word;
+  std::printf("%f %s", seconds, word.c_str());
+  return 0;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
+  if (argc == 2 && std::string_view(argv[1]) == "--measure") return measure();
   std::signal(SIGABRT, tell_where);
   if (argc != 2) {
-    std::fprintf(stderr, "usage: %s FOLDER\n", argv[0]);
+    std::fprintf(stderr, "usage: %s FOLDER | --measure\n", argv[0]);
     return 2;
   }
   std::vector<std::filesystem::path> inputs;

@@ -9,6 +9,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto type = static_cast<client::OpCode>(static_cast<int8_t>(data[0]));
   tests::visit_request_record(type, [&]<class Record>(std::type_identity<Record>) {
     fuzz::obey(tests::is_read_soberly<Record>(fuzz::text_of(data, size).substr(1)));
+    fuzz::note(jute::decoded<Record>(fuzz::text_of(data, size).substr(1)));
   });
   return 0;
 }

@@ -28,6 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string bytes(reinterpret_cast<const char*>(data), size);
   if (const auto address = paddock::http::parse_http_url(bytes); address && address->host.empty()) __builtin_trap();
   const CrlPtr crl = parse_crl(bytes);
+  paddock::fuzz::note(crl);
   if (crl &&
       standing_by_crl(certificate.get(), certificate.get(), crl.get()).standing == CertificateStatus::good)
     __builtin_trap();

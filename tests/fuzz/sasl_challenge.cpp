@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
                                "C");
   while (!rest.empty()) {
     const size_t end = std::min(rest.find('\0'), rest.size());
-    (void)client.step(rest.substr(0, end));
+    fuzz::note(client.step(rest.substr(0, end)));
     PADDOCK_CHECK(!client.is_complete(), "a stranger was believed");
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }

@@ -19,6 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (const reports::ServerReport& report : reports)
     PADDOCK_CHECK(report.mode.empty() != report.error.empty(), "neither a report nor the reason for none");
   reports::complete_from_leader(reports);
+  fuzz::note(reports.front().error.empty());
   reports::summary_of(reports, reports::check_ensemble(reports, reports.front().membership));
   reports::fault_tolerance(reports, reports.front().membership);
   reports::check_stop(reports, reports.front().membership, ServerId{1}, 1000);

@@ -11,6 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(fuzz::text_of(data, size));
   for (const char* path : {"a.hcl", "a.json"}) {
     const auto files = parse_service_files({{path, text}});
+    fuzz::note(files, path);
     for (const std::string& message : files ? files->warnings : std::vector{files.fault().message}) {
       const int64_t line = parse_number(split(message, ':').at(1)).value_or(0);
       PADDOCK_CHECK(message.starts_with(path) && line >= 1 && line <= 1 + config::line_ends(text, size),

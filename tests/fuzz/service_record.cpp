@@ -16,6 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       catalog::render({catalog::Endpoint::health_service, "web"}, services, {"dc1", "", ""}, {}), nullptr,
       false);
   const auto record = services::parse_service_record(text);
+  fuzz::note(record);
   PADDOCK_CHECK(entries.is_array() && entries.size() == (record ? 1U : 0U),
                 "the response is not a list of {}", record ? 1 : 0);
   if (!record) return 0;

@@ -569,5 +569,6 @@ class Driver final : public znode::WatchSink {
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   Driver(fuzz::text_of(data, size)).run();
+  fuzz::note(true);
   return 0;
 }

@@ -18,9 +18,10 @@ struct NoEvents final : znode::WatchSink {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   constexpr size_t kMaxBytes = 2048;
   const std::string_view bytes = fuzz::text_of(data, size);
-  client::decode_subtree_response(bytes);
+  fuzz::note(!client::decode_subtree_response(bytes).empty(), "response");
   client::first_subtree_path(bytes);
   const auto queries = client::decode_subtree_request(bytes);
+  fuzz::note(queries);
   if (!queries) return 0;
 
   const znode::State state{znode::Options{}};  // it has /zookeeper and its children

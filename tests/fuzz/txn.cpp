@@ -9,6 +9,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   tests::AllocationMeter meter;
   const auto txn = txn::decode_txn(bytes);
   fuzz::pay_fairly(meter, size);
+  fuzz::note(txn);
   if (!txn.ok()) return 0;
   PADDOCK_CHECK(txn::zxid_of(bytes) == txn->zxid(), "zxid_of() disagrees");
   if (const auto* multi = std::get_if<txn::MultiTxn>(&txn->body)) {

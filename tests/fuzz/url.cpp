@@ -15,6 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string next = http::resolve_redirect({"ca.example", "80", "/lists/a.crl?x=1"}, text);
   for (const std::string& url : {text, next}) {
     const auto address = http::parse_http_url(url);
+    fuzz::note(address);
     if (!address) continue;
     PADDOCK_CHECK(!address->host.empty() && address->target.starts_with('/'), "{} names no document", url);
     http::resolve_redirect(*address, "../b.crl");

@@ -6,6 +6,7 @@ using namespace paddock;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto parsed = config::parse_config(fuzz::text_of(data, size), "zoo.cfg", {});
+  fuzz::note(parsed);
   if (!parsed.ok()) {
     PADDOCK_CHECK(parsed.fault().message.find("zoo.cfg") != std::string::npos, "a fault names no file: {}",
                   parsed.fault().message);

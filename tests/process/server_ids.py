@@ -3,6 +3,7 @@
 
   server_ids.py SERVER [--commit PREVIOUS_RELEASE] [--directory DIR] [test names]         SERVER: a paddockd
 """
+import shlex
 import sys
 from pathlib import Path
 
@@ -95,6 +96,28 @@ class AnyIds(IdCase):
 
     def test_the_largest(self):
         self.operate(FIRST_THAT_WRAPS - 1, FIRST_THAT_WRAPS, LARGEST)
+
+
+class ReservedIds(IdCase):
+    def test_they_are_refused_and_another_id_joins(self):
+        self.create(ids=(1, 2, LARGEST))
+        member = self.ensemble[LARGEST]
+        directory = self.directory / "reserved"
+        directory.mkdir()
+        common = f"dataDir={directory}\nclientPort=0\ninitLimit=5\nsyncLimit=5\n"
+        for reserved in (LARGEST + 1, -1, -5):
+            lines = f"server.1=127.0.0.1:1:2\nserver.{reserved}=127.0.0.1:3:4\n"
+            (directory / "dynamic").write_text(lines)
+            for myid, settings in ((1, lines), (reserved, f"dynamicConfigFile={directory}/dynamic\n")):
+                (directory / "myid").write_text(str(myid))
+                (directory / "zoo.cfg").write_text(common + settings)
+                for flags in (["--check"], []):
+                    output = self.run_printed(shlex.join([str(member.program), *flags, str(directory / "zoo.cfg")]), code=2)
+                    self.assertIn(f"the server id {reserved} is reserved; use one from 0 to {LARGEST}", output)
+        self.fill(1, 2, LARGEST)
+        for flag in ("-add", "-members"):
+            words = ["paddock", "-s", "{}:{}".format(*member.address), "reconfig", flag, f"server.{LARGEST + 1}=127.0.0.1:1:2;3"]
+            self.assertIn("is reserved", self.run_printed(shlex.join(words), code=2))
 
 
 class MixedCase(IdCase):

@@ -299,6 +299,17 @@ class Directories(ExportCase):
         self.trees.put("/app", self.tree)
         self.owner("mirror", "/app", "dir:saved")
 
+    def test_a_tree_too_deep_for_files_is_refused_soon_and_fits_json(self):
+        # Python removes the test's directory by recursion.
+        self.addCleanup(subprocess.run, ["rm", "-rf", self.directory / "deep"], check=True)
+        self.trees.put("/deep", {"/a" * level: Node(None) for level in range(2100)})
+        before = os.times()
+        self.assertIn("Export this tree to json:", self.owner("cp", "-r", "/deep", "dir:deep", code=1))
+        after = os.times()
+        self.assertLess(after.children_user + after.children_system - before.children_user - before.children_system, 20)
+        self.owner("cp", "-r", "/deep", "json:deep.json")
+        self.owner("diff", "/deep", "json:deep.json")
+
     def test_a_mirror_deletes_nothing_for_an_empty_directory_until_it_is_marked(self):
         (self.directory / "empty/.git").mkdir(parents=True)
         self.owner("mirror", "/app", "json:f")

@@ -19,8 +19,9 @@ bool is_anyone(const client::Id& id) {
 bool is_matched(const client::Id& id, const Identities& who, const Options& options) {
   const AclScheme scheme = scheme_of(id.scheme.view(), options);
   if (scheme == AclScheme::none) return false;
-  return std::any_of(who.begin(), who.end(), [&](const Identity& identity) {
-    return id.scheme.view() == identity.scheme && matches(scheme, identity.id, id.id.view(), options);
+  if (scheme == AclScheme::digest) return who.contains(id.scheme.view(), id.id.view());
+  return who.any_of(id.scheme.view(), [&](const Identity& identity) {
+    return matches(scheme, identity.id, id.id.view(), options);
   });
 }
 

@@ -13,23 +13,16 @@
 #include "protocol/base/error_code.h"
 #include "protocol/client/records.h"
 #include "protocol/jute/types.h"
+#include "znode/acls/identities.h"
 #include "znode/options.h"
 
 namespace paddock::znode {
 
-// What a connection has proved about itself. ("super", ...) may do everything. ("reader", ...) may read
-// everything and change nothing, unless the connection is also a super user.
-struct Identity {
-  std::string scheme;
-  std::string id;
-  friend bool operator==(const Identity&, const Identity&) = default;
-};
-using Identities = std::vector<Identity>;
 inline const Identities kNobody;
 
 inline constexpr std::string_view kReaderScheme = "reader";
 inline bool has_scheme(const Identities& who, std::string_view scheme) {
-  return std::ranges::any_of(who, [scheme](const Identity& identity) { return identity.scheme == scheme; });
+  return who.any_of(scheme, [](const Identity&) { return true; });
 }
 inline bool is_super_user(const Identities& who) {
   return has_scheme(who, "super");
@@ -90,6 +83,8 @@ class AclTable {
   // False: memory corruption has changed the list, or `id` names none.
   bool is_intact(AclId id) const;
   size_t size() const;
+  // No list but the open one is longer than this in jute form. It never falls.
+  size_t largest_bytes() const { return largest_bytes_; }
   // Whether any list has an entry for the identity. It reads all lists.
   bool names(const Identity& identity) const;
 
@@ -99,6 +94,7 @@ class AclTable {
   std::vector<Entry> entries_;
   std::vector<AclId> free_;
   std::unique_ptr<Index> by_bytes_;
+  size_t largest_bytes_ = 0;
 
  public:
   ~AclTable();

@@ -75,6 +75,7 @@ AclId AclTable::intern(const AclView& acl) {
     id = free_.back();
     free_.pop_back();
   }
+  largest_bytes_ = std::max(largest_bytes_, bytes.size());
   entries_[id].list = make_list(std::move(bytes));
   entries_[id].list->references = 1;
   entries_[id].hash = hash;

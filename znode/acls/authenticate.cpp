@@ -27,8 +27,7 @@ std::optional<std::string> digest_id(std::string_view user_and_password, const s
 }
 
 void add_if_new(const Identities& present, Identity identity, Identities& added) {
-  if (std::find(present.begin(), present.end(), identity) == present.end())
-    added.push_back(std::move(identity));
+  if (!present.contains(identity.scheme, identity.id)) added.push_back(std::move(identity));
 }
 
 }  // namespace
@@ -53,11 +52,9 @@ std::optional<Identities> authenticate(const client::AuthPacket& packet, const I
       return std::nullopt;
     case AclScheme::ip:
       return added;          // what it would add, every connection has from its start
-    case AclScheme::x509: {  // what the handshake has proved is there already
-      const auto proved = [](const Identity& identity) { return identity.scheme == "x509"; };
-      if (std::none_of(present.begin(), present.end(), proved)) return std::nullopt;
+    case AclScheme::x509:  // what the handshake has proved is there already
+      if (!has_scheme(present, "x509")) return std::nullopt;
       return added;
-    }
     case AclScheme::sasl:  // it has an exchange of its own
       return std::nullopt;
     case AclScheme::digest:

@@ -55,10 +55,7 @@ class KeeperReading {
            written() + omissions_.bytes > kMaxBodyBytes;
   }
 
-  bool may_read(NodeIndex node) const {
-    const State& state = reading_.state;
-    return allows(state.acls().list(tree_.acl(node)), client::kPermRead, reading_.who, state.options());
-  }
+  bool may_read(NodeIndex node) const { return reading_.allows(node, client::kPermRead); }
 
   // `path`: of the node or its parent. Quota statistics and the configuration change without a setData.
   void write_value(NodeIndex node, std::string_view path) {

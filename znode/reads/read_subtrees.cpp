@@ -39,8 +39,7 @@ class SubtreeReader {
     const AclId acl = tree_.acl(node);
     if (acl != checked_acl_) {
       checked_acl_ = acl;
-      is_allowed_ =
-          allows(reading_.state.acls().list(acl), client::kPermRead, reading_.who, reading_.state.options());
+      is_allowed_ = reading_.allows(node, client::kPermRead);
     }
     return is_allowed_;
   }

@@ -70,9 +70,7 @@ class CatchUp {
     sink_.deliver(reading_.request.connection, event, path, kNoZxid, nullptr);
   }
   void tell_if_readable(EventType event, std::string_view path, NodeIndex node) {
-    const State& state = reading_.state;
-    if (allows(state.acls().list(tree().acl(node)), client::kPermRead, reading_.who, state.options()))
-      return tell(event, path);
+    if (reading_.allows(node, client::kPermRead)) return tell(event, path);
     withhold(event, path, kNoZxid);
   }
   // Behind a closed gate the whole watch waits, because the number of watches would reveal the node's state.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "protocol/client/records.h"
+#include "znode/acls/acl_decisions.h"
 #include "znode/acls/gate.h"
 #include "znode/read.h"
 
@@ -13,8 +14,20 @@ struct Reading {
   const ReadRequest& request;
   const Identities& who;
   jute::Writer& body;
+  mutable AclDecisions decisions = {};
 
-  bool passes_gate(std::string_view path) const { return znode::passes_gate(state, path, Access::read, who); }
+  // Whether the node's ACL grants the requester one of `perms`.
+  bool allows(NodeIndex node, int32_t perms) const {
+    return decisions.allows(state.acls(), state.tree().acl(node), perms, who, state.options());
+  }
+  bool passes_gate(std::string_view path) const {
+    const auto gate_allows = [this](std::string_view gate, int32_t perms) -> std::optional<bool> {
+      const NodeIndex node = state.tree().find(gate);
+      if (node == kNoNode) return std::nullopt;
+      return allows(node, perms);
+    };
+    return znode::passes_gate(path, Access::read, who, state.options(), gate_allows);
+  }
   // The node of a path if the requester has one of `perms` on it. A null path is what ZooKeeper throws at.
   ErrorCode find(const jute::Text& path, int32_t perms, NodeIndex& node) const;
   // Appends the node's data with its length, by reference if it is large.

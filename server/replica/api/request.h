@@ -19,10 +19,7 @@ using SharedIdentities = std::shared_ptr<const znode::Identities>;
 // A learner forwards the identities with each write, and they add this much to its packet.
 inline size_t forwarded_bytes(const znode::Identities& identities) {
   constexpr size_t kLengthsBytes = 8;
-  size_t bytes = 0;
-  for (const znode::Identity& identity : identities)
-    bytes += kLengthsBytes + identity.scheme.size() + identity.id.size();
-  return bytes;
+  return kLengthsBytes * identities.size() + identities.text_bytes();
 }
 
 // A write becomes one transaction with the same session and cxid. A sync becomes none.

@@ -1,6 +1,7 @@
 #include "server/zab/membership/reconfig.h"
 
 #include <algorithm>
+#include <map>
 #include <vector>
 
 #include "protocol/base/text.h"
@@ -25,14 +26,25 @@ std::vector<Address> addresses_of(const Member& member) {
   return all;
 }
 
-bool share_an_address(const Member& a, const Member& b) {
-  const std::vector<Address> others = addresses_of(b);
-  const std::vector<Address> own = addresses_of(a);
-  return std::any_of(own.begin(), own.end(), [&](const Address& address) {
-    return names_one_machine(address.host) &&
-           std::find(others.begin(), others.end(), address) != others.end();
-  });
-}
+// The addresses of all members. A request can name tens of thousands, too many to compare each with each.
+class UsedAddresses {
+ public:
+  void add(const Member& member) {
+    for (const Address& address : addresses_of(member)) ++uses_[{address.host, address.port}];
+  }
+  void remove(const Member& member) {
+    for (const Address& address : addresses_of(member)) --uses_[{address.host, address.port}];
+  }
+  bool has_one_of(const Member& member) const {
+    return std::ranges::any_of(addresses_of(member), [this](const Address& address) {
+      const auto found = uses_.find({address.host, address.port});
+      return found != uses_.end() && found->second > 0 && names_one_machine(address.host);
+    });
+  }
+
+ private:
+  std::map<std::pair<std::string, int32_t>, size_t> uses_;
+};
 
 ErrorCode remove_all(Membership& membership, std::string_view leaving) {
   for (const std::string_view part : parts_of(leaving, ',')) {
@@ -43,7 +55,7 @@ ErrorCode remove_all(Membership& membership, std::string_view leaving) {
   return ErrorCode::ok;
 }
 
-ErrorCode add(Membership& membership, std::string_view joiner, bool needs_client_port) {
+ErrorCode add(Membership& membership, UsedAddresses& used, std::string_view joiner, bool needs_client_port) {
   const std::vector<std::string_view> sides = parts_of(joiner, '=');
   if (sides.size() != 2) return ErrorCode::bad_arguments;
   const size_t dot = sides[0].rfind('.');
@@ -52,9 +64,10 @@ ErrorCode add(Membership& membership, std::string_view joiner, bool needs_client
   auto member = parse_server_line(ServerId{*id}, sides[1]);
   if (!member) return ErrorCode::bad_arguments;
   if (needs_client_port && !member->client && !member->secure_client) return ErrorCode::bad_arguments;
-  for (const auto& [other, known] : membership.members) {
-    if (other != member->id && share_an_address(*member, known)) return ErrorCode::bad_arguments;
-  }
+  if (const auto former = membership.members.find(member->id); former != membership.members.end())
+    used.remove(former->second);
+  if (used.has_one_of(*member)) return ErrorCode::bad_arguments;
+  used.add(*member);
   membership.members[member->id] = std::move(*member);
   return ErrorCode::ok;
 }
@@ -70,8 +83,11 @@ ErrorCode change(Membership& membership, const ReconfigRequest& request) {
     if (const ErrorCode err = remove_all(membership, *request.leaving); err != ErrorCode::ok) return err;
   }
   if (!request.joining) return ErrorCode::ok;
+  UsedAddresses used;
+  for (const auto& [id, member] : membership.members) used.add(member);
   for (const std::string_view joiner : parts_of(*request.joining, ',')) {
-    if (const ErrorCode err = add(membership, joiner, needs_client_port); err != ErrorCode::ok) return err;
+    const ErrorCode err = add(membership, used, joiner, needs_client_port);
+    if (err != ErrorCode::ok) return err;
   }
   return ErrorCode::ok;
 }
@@ -112,6 +128,9 @@ ReconfigPlan plan_membership(const Membership& current, const ReconfigRequest& r
   plan.err = request.new_members ? replace(plan.membership, *request.new_members, standalone_enabled)
                                  : change(plan.membership, request);
   if (plan.err != ErrorCode::ok) return plan;
+  for (const auto& [id, member] : plan.membership.members) {
+    if (!current.members.contains(id) && !check_server_id(id)) plan.err = ErrorCode::bad_arguments;
+  }
   plan.membership.version = zxid.value;
   if (plan.membership.voter_count() < (standalone_enabled ? 2u : 1u)) plan.err = ErrorCode::bad_arguments;
   return plan;

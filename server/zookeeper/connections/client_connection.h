@@ -89,7 +89,8 @@ class ClientConnection {
   ClientConnection(ConnectionId id, std::string_view address, WallTime now)
       : id(id),
         connected_at(now),
-        identities_(std::make_shared<const znode::Identities>(1, znode::ip_identity(address))) {}
+        identities_(
+            std::make_shared<const znode::Identities>(znode::Identities{znode::ip_identity(address)})) {}
 
   // --- The session
   Stage stage() const { return stage_; }
@@ -114,9 +115,7 @@ class ClientConnection {
   const std::string& address() const { return identities_->front().id; }
   // Waiting requests keep the old list.
   void add_identities(const znode::Identities& proved) {
-    znode::Identities all = *identities_;
-    all.insert(all.end(), proved.begin(), proved.end());
-    identities_ = std::make_shared<const znode::Identities>(std::move(all));
+    identities_ = std::make_shared<const znode::Identities>(identities_->followed_by(proved));
     observation.known_as_.reset();
   }
 

@@ -26,7 +26,8 @@ TreeChange::Node& TreeChange::node_at(std::string_view path) {
   const znode::NodeIndex index = tree.find(path);
   if (index == znode::kNoNode || (is_ignored_ && is_ignored_(path))) return node;
   node.value_bytes = std::ssize(tree.data(index).view());
-  node.acl_bytes = acl_bytes_of(state_.acls().list(tree.acl(index)));
+  const znode::AclId acl = tree.acl(index);
+  node.acl_bytes = acl == znode::kOpenAcl ? 0 : std::ssize(state_.acls().encoded(acl));
   node.old_size = node.size = kBytesPerTreeNode + std::ssize(path) + node.value_bytes + node.acl_bytes;
   const znode::NodeKind kind = tree.kind(index);
   node.is_transient = kind == znode::NodeKind::ephemeral || kind == znode::NodeKind::container;

@@ -51,6 +51,20 @@ struct FullWorld : World {
 
 }  // namespace
 
+TEST_CASE("the copies of a shared ACL count against the room") {
+  FullWorld world;
+  const znode::AclView shared = only(world.value.c_str());
+  for (int i = 0; i < FullWorld::kNodes; ++i) {
+    world.remove(FullWorld::path_of(i));
+    world.create(FullWorld::path_of(i), "", shared);
+  }
+  world.take();
+  world.recorder->set_memory(0, FullWorld::kRoomBytes);
+  world.delete_by_multi();
+  CHECK(world.take_bytes() < FullWorld::kRoomBytes);
+  CHECK(world.gap_markers() == 1);
+}
+
 TEST_CASE("old values that exceed the room are skipped, and the history shows the gap and continues") {
   FullWorld world;
   world.recorder->set_memory(0, FullWorld::kRoomBytes);

@@ -40,6 +40,20 @@ ErrorCode members(const std::string& text) {
 
 }  // namespace
 
+TEST_CASE("a reconfiguration adds no reserved id, and can remove one") {
+  const std::string id = GENERATE("9223372036854775807", "-1", "-4294967297");
+  const std::string line = "server." + id + "=h:1:2;3";
+  CHECK(joining(line) == ErrorCode::bad_arguments);
+  CHECK(members("server.1=a:1:2,server.2=b:1:2," + line) == ErrorCode::bad_arguments);
+  CHECK(joining("server.9223372036854775806=h:1:2;3") == ErrorCode::ok);
+
+  const Membership stored = parse_membership(line + "\n" + three().to_text()).value();
+  CHECK(plan_membership(stored, {std::nullopt, "3", std::nullopt, -1}, true, kZxid).err == ErrorCode::ok);
+  const ReconfigPlan removal = plan_membership(stored, {std::nullopt, id, std::nullopt, -1}, true, kZxid);
+  CHECK(removal.err == ErrorCode::ok);
+  CHECK(removal.membership.members == three().members);
+}
+
 TEST_CASE("a configuration's text is read back as it was written") {
   CHECK(parse_membership(three().to_text()).value() == three());
   CHECK(version_in(three().to_text()) == 0x100000000);

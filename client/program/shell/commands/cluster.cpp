@@ -7,7 +7,9 @@
 #include "client/program/shell/output/json_forms.h"
 #include "client/program/shell/output/text_forms.h"
 #include "client/program/shell/shell.h"
+#include "protocol/base/text.h"
 #include "protocol/jute/codec.h"
+#include "protocol/membership/membership_lines.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -91,6 +93,17 @@ Status check_modes(const Arguments& arguments) {
   return ok_status();
 }
 
+// A server refuses these ids too, but cannot say why. `lines`: [server.]N=..., separated by commas.
+Status check_server_ids(std::string_view lines) {
+  for (const std::string_view line : parts_of(lines, ',')) {
+    std::string_view key = trim(line.substr(0, line.find('=')));
+    if (key.starts_with("server.")) key.remove_prefix(key.find('.') + 1);
+    const auto id = paddock::parse_number(key);
+    if (Status usable = id ? zab::check_server_id(ServerId{*id}) : ok_status(); !usable) return usable;
+  }
+  return ok_status();
+}
+
 ExitCode reconfig(Shell& shell, const Arguments& arguments) {
   if (const auto modes = check_modes(arguments); !modes) return shell.wrong_usage(modes.fault().message);
   const auto version = version_of_config(arguments);
@@ -103,6 +116,8 @@ ExitCode reconfig(Shell& shell, const Arguments& arguments) {
   }
   const std::string joining = arguments.text("-add");
   const std::string leaving = arguments.text("-remove");
+  if (const Status usable = check_server_ids(joining + ',' + members); !usable)
+    return shell.wrong_usage("reconfig: " + usable.fault().message);
   const auto text = [](const std::string& value) { return value.empty() ? Text() : Text(value); };
   const ReconfigRequest request{text(joining), text(leaving), text(members), version.value()};
   const auto node = ask_for_config(shell, OpCode::reconfig, jute::encoded(request));

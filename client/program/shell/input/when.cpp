@@ -57,7 +57,7 @@ class TimeScanner {
     return found;
   }
   bool digits(size_t least, size_t most, int& value) {
-    const size_t count = std::min({rest_.find_first_not_of("0123456789"), rest_.size(), most});
+    const size_t count = std::min({rest_.substr(0, most).find_first_not_of("0123456789"), rest_.size(), most});
     if (count < least) return false;
     value = 0;
     for (const char digit : rest_.substr(0, count)) value = value * 10 + (digit - '0');

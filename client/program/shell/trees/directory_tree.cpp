@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <climits>
 #include <cstring>
 #include <fstream>
 #include <tuple>
@@ -24,6 +25,7 @@ constexpr const char* kNull = ".null";
 // Behind a piece of a name that goes on. No name holds it, for a '%' is written otherwise.
 constexpr std::string_view kGoesOn = "%+";
 constexpr size_t kLongestPiece = 250;  // usual file systems take 255
+constexpr size_t kLongestFilePath = PATH_MAX - sizeof("/.data.moved");
 
 bool goes_on(const fs::path& file) {
   return file.filename().string().ends_with(kGoesOn);
@@ -210,7 +212,9 @@ tree::Error DirectorySource::read_children(const fs::path& folder, const std::st
 bool DirectorySink::make_folder(const fs::path& file) {
   std::error_code err;
   if (fs::is_directory(file, err)) return true;
-  if (!fs::exists(file, err)) return owned_files::make_directories(file) == 0;
+  // The parent usually exists, and make_directories() would resolve every ancestor.
+  if (!fs::exists(file, err))
+    return owned_files::mkdir(file, 0777) == 0 || owned_files::make_directories(file) == 0;
   // A relative link would lead elsewhere from inside the new directory.
   if (const fs::path link = fs::read_symlink(file, err); !err) {
     return owned_files::remove(file) == 0 && owned_files::mkdir(file, 0777) == 0 &&
@@ -338,6 +342,12 @@ ExitCode DirectorySink::put(const tree::Node& node) {
   if (const ExitCode code = is_root ? begin() : ExitCode::ok; code != ExitCode::ok) return code;
   const fs::path file = file_of(folder_, node.path);
   if (node.state == tree::State::omitted) return keep(file);
+  if (file.native().size() > kLongestFilePath) {
+    return shell_.fail(ExitCode::refused,
+                       fmt::format("cannot write {:.100}...: a node's file path would exceed {} bytes. Export "
+                                   "this tree to json:",
+                                   file.string(), kLongestFilePath));
+  }
   std::error_code err;
   const bool is_new = !fs::exists(file, err);
   Status own = is_root || is_new ? ok_status() : claim_name(file);
