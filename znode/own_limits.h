@@ -24,6 +24,7 @@ enum class OwnLimit : uint8_t {
   multi_operations,
   path_bytes,
   path_depth,
+  sequence_numbers,
   acl_entries,
   transaction_bytes,
   response_bytes,
@@ -43,6 +44,7 @@ struct LimitRule {
   const char* key;               // in the log and the metrics; the setting, if there is one
   ErrorCode code;                // connection_loss: the connection is closed without a response
   ErrorCode keeper_code = code;  // for ClickHouse, which retries after a timeout
+  const char* advice = nullptr;  // for the log, if no setting lifts the limit
 };
 
 inline constexpr auto kOwnLimits = std::to_array<LimitRule>({
@@ -58,6 +60,9 @@ inline constexpr auto kOwnLimits = std::to_array<LimitRule>({
     {OwnLimit::multi_operations, "paddock.maxMultiOperations", ErrorCode::bad_arguments},
     {OwnLimit::path_bytes, "paddock.maxPathBytes", ErrorCode::bad_arguments},
     {OwnLimit::path_depth, "paddock.maxPathDepth", ErrorCode::bad_arguments},
+    {OwnLimit::sequence_numbers, "sequence_numbers", ErrorCode::bad_arguments, ErrorCode::bad_arguments,
+     "the parent of an ephemeral sequential node has no sequence numbers left; `paddock health` names it; "
+     "stop its clients, then delete it and create it again; see docs/limits.md#sequence-numbers"},
     {OwnLimit::acl_entries, "paddock.maxAclEntries", ErrorCode::invalid_acl},
     {OwnLimit::transaction_bytes, "jute.maxbuffer", ErrorCode::bad_arguments},
     {OwnLimit::response_bytes, "paddock.maxAnswerBytes", ErrorCode::marshalling_error},

@@ -132,8 +132,8 @@ void State::for_each_session(const std::function<void(SessionId, int32_t timeout
     visit(SessionId{session}, timeout_ms);
 }
 
-std::string State::quota_prefix(std::string_view path) const {
-  return std::string(impl_->quotas.prefix_of(path));
+const QuotaRegistry& State::quotas() const {
+  return impl_->quotas;
 }
 
 std::vector<State::DigestEntry> State::digest_history() const {

@@ -33,6 +33,7 @@
 
 namespace paddock::znode {
 
+class QuotaRegistry;
 class Witness;
 
 inline constexpr std::string_view kConfigNode = "/zookeeper/config";
@@ -96,8 +97,7 @@ class State {
   // otherwise says where the next call continues.
   std::vector<std::string> reapable(WallTime now, size_t limit, size_t slice, NodeIndex& cursor) const;
 
-  // The node whose quota holds for `path`: longest registered prefix, "" if none.
-  std::string quota_prefix(std::string_view path) const;
+  const QuotaRegistry& quotas() const;
   // (zxid, digest) of every transaction whose zxid is a multiple of 128, newest last, at most 1024.
   struct DigestEntry {
     Zxid zxid;

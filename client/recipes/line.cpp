@@ -9,6 +9,7 @@
 #include "client/recipes/per_client.h"
 #include "client/recipes/session_heartbeat.h"
 #include "client/recipes/watch_end.h"
+#include "protocol/client/sequence_end.h"
 
 namespace paddock::recipes {
 namespace {
@@ -45,7 +46,8 @@ Turn turn_after(const AsyncClient& zk, ErrorCode err) {
 }
 
 Async<Outcome<Place>> enter_once(ClientPtr zk, LineOptions options, int32_t rank) {
-  const NodeName name = make_name(options.naming, options.claim, client::make_guid(), rank);
+  const std::string guid = client::with_czxid_order_mark(client::make_guid());
+  const NodeName name = make_name(options.naming, options.claim, guid, rank);
   client::ProtectedNode node;
   node.directory = options.directory;
   node.prefix = name.prefix;
@@ -80,7 +82,8 @@ Async<Outcome<Place>> enter_bridge(ClientPtr zk, LineOptions options, int32_t ra
   client::Transaction both;
   std::vector<std::string> prefixes;
   std::vector<client::Step<Created>> steps;
-  for (const NodeName& name : contender_names(Naming::bridge, options.claim, client::make_guid(), rank)) {
+  const std::string guid = client::with_czxid_order_mark(client::make_guid());
+  for (const NodeName& name : contender_names(Naming::bridge, options.claim, guid, rank)) {
     prefixes.push_back(name.prefix);
     steps.push_back(both.create(child_path(options.directory, name.prefix + name.rest), options.data,
                                 client::CreateMode::ephemeral_sequential));

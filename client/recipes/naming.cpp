@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <charconv>
 #include <functional>
-#include <limits>
 #include <set>
 
 #include "client/helpers.h"
+#include "protocol/client/sequence_end.h"
 
 namespace paddock::recipes {
 namespace {
@@ -74,7 +74,7 @@ std::optional<Position> parse_position(std::string_view name) {
 }
 
 bool Position::numbers_ended() const {
-  return sequence < 0 || sequence == std::numeric_limits<int32_t>::max();
+  return client::have_numbers_ended(sequence);
 }
 
 bool Position::came_with(const Position& other) const {

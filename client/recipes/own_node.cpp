@@ -66,7 +66,7 @@ Async<ErrorCode> replace(ClientPtr zk, OwnNode wanted, int64_t czxid) {
   // The new node's ACL may deny writes.
   if (err == ErrorCode::no_auth && std::exchange(wanted.changes_version, false))
     co_return co_await replace(zk, wanted, czxid);
-  // The server checks a quota as if the old node stayed.
+  // Apache ZooKeeper and Paddock up to 0.8.0 check a quota as if the old node stayed.
   if (err == ErrorCode::quota_exceeded) co_return co_await drop_node(zk, wanted.path, is_same);
   if (err == ErrorCode::ok || err == ErrorCode::no_node) co_return ErrorCode::ok;
   const bool later = co_await client::is_for_later(zk, err);

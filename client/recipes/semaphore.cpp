@@ -8,6 +8,7 @@
 #include "client/recipes/line.h"
 #include "client/recipes/session_heartbeat.h"
 #include "client/recipes/watch_end.h"
+#include "protocol/client/sequence_end.h"
 
 namespace paddock::recipes {
 namespace {
@@ -57,7 +58,8 @@ Async<ErrorCode> agree(ClientPtr zk, Request request) {
 
 Async<Outcome<Created>> make_lease(ClientPtr zk, Request request) {
   const bool kazoo = request.naming != Naming::curator;
-  const std::string guid = client::make_guid();
+  // Leases are only counted, so they need no distinct numbers.
+  const std::string guid = client::with_czxid_order_mark(client::make_guid());
   const NodeName name = kazoo ? NodeName{guid, ""} : make_name(Naming::curator, Claim::lease, guid);
   client::ProtectedNode node;
   node.directory = request.leases;

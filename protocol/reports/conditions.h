@@ -78,6 +78,7 @@ enum Trait : uint8_t {
   ROW(history_lagging, kPlain)                \
   ROW(history_gap, kPlain)                    \
   ROW(sequence_counter, kPlain)               \
+  ROW(quota_not_enforced, kPlain)             \
   ROW(etcd_space, kPlain)                     \
   ROW(etcd_unavailable, kPlain)               \
   ROW(etcd_member_joining, kPlain)            \

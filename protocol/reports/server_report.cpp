@@ -111,6 +111,8 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.saved_tree = text_of(text, "State saved as: ");
   if (const auto writes = value_of(text, "Keeper writes: ")) report.has_keeper_writes = *writes == "true";
   report.max_sessions = count_of(text, "Max sessions: ");
+  if (const auto value = value_of(text, "Setting enforceQuota: ")) report.enforces_quotas = *value == "true";
+  report.hard_quotas = count_of(text, "Hard quotas: ").value_or(0);
   report.raised_max_buffer = count_of(text, "Raised max buffer: ");
   report.unsupported_restrictions = text_of(text, "Unsupported restrictions: ");
   for (const std::string_view id : parts_of(value_of(text, "Observers: ").value_or(""), ','))
@@ -235,6 +237,8 @@ std::string more_of_srvr_text(const ServerReport& report) {
   if (report.cannot_save_tree) line("State cannot be saved", true);
   if (!report.saved_tree.empty()) line("State saved as", report.saved_tree);
   number("Max sessions", report.max_sessions);
+  if (report.enforces_quotas) line("Setting enforceQuota", *report.enforces_quotas);
+  if (report.hard_quotas > 0) line("Hard quotas", report.hard_quotas);
   number("Raised max buffer", report.raised_max_buffer);
   if (!report.unsupported_restrictions.empty())
     line("Unsupported restrictions", report.unsupported_restrictions);

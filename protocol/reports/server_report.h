@@ -149,6 +149,8 @@ struct ServerReport {
   // With paddock.keeperExtensions: whether its leader supports ClickHouse Keeper's writes.
   std::optional<bool> has_keeper_writes;
   std::optional<int64_t> max_sessions;  // paddock.maxSessions
+  std::optional<bool> enforces_quotas;  // enforceQuota; nothing: it is not reported
+  int64_t hard_quotas = 0;              // the number of quotas with a hard limit
   // jute.maxbuffer, if a setting that Apache ZooKeeper ignores has raised it.
   std::optional<int64_t> raised_max_buffer;
   std::string unsupported_restrictions;  // the keys that should restrict access, and do not

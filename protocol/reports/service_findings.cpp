@@ -74,13 +74,28 @@ void check_limits(const ServerReport& report, const ServerFindings& out) {
             "offers ClickHouse only the read extensions, because its leader does not support the writes",
             "Run this version of Paddock on every voter. See docs/compatibility.md#clickhouse.");
   }
-  if (report.sequence) {
+  if (report.sequence && report.sequence->numbers_left == 0) {
+    out.add_replicated(
+        Condition::sequence_counter, Severity::warning,
+        "no sequence numbers left in " + report.sequence->node,
+        fmt::format("The sequence counter of {} has ended, so locks of other libraries than Paddock's are "
+                    "refused there, and queues fail.",
+                    report.sequence->node),
+        "Stop its clients, then delete it and create it again. See docs/limits.md#sequence-numbers.");
+  } else if (report.sequence) {
     out.add_replicated(
         Condition::sequence_counter, Severity::warning,
         "few sequence numbers left in " + report.sequence->node,
         fmt::format("The sequence counter of {} is near its end: {} million numbers are left.",
                     report.sequence->node, report.sequence->numbers_left / 1'000'000),
         "If it gets sequential children, move them to a new node. See docs/limits.md#sequence-numbers.");
+  }
+  if (report.hard_quotas > 0 && !report.enforces_quotas.value_or(true)) {
+    out.add(Condition::quota_not_enforced, Severity::warning, "hard quotas not enforced",
+            fmt::format("lacks enforceQuota=true, so it ignores {} hard quota{} whenever it leads",
+                        report.hard_quotas, report.hard_quotas > 1 ? "s" : ""),
+            "Set enforceQuota=true on every server, and restart them one at a time. Or remove the hard "
+            "limits with `paddock delquota -N -B PATH`; `paddock ls -R /zookeeper/quota` shows the paths.");
   }
   if (const std::string& keys = report.unsupported_restrictions; !keys.empty()) {
     out.add(Condition::unsupported_restriction, Severity::critical, "ignores " + keys,

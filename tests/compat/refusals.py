@@ -32,6 +32,7 @@ from harness.jute import Writer
 from harness.known_keys import known_keys
 from harness.proxy import Proxy
 from harness.servers import Server, apache_classpath, free_port
+from harness.snapshot import write_snapshot
 from harness.wire import Closed, Session, create_body, path_body
 
 SOURCES = HERE / "refusals"
@@ -39,7 +40,7 @@ PATIENCE_S = 60
 SESSION_MS = 600_000
 OK, SYSTEM_ERROR, CONNECTION_LOSS, MARSHALLING_ERROR, BAD_ARGUMENTS = 0, -1, -4, -5, -8
 NO_NODE, INVALID_ACL = -101, -114
-EPHEMERAL = 1
+EPHEMERAL, EPHEMERAL_SEQUENTIAL = 1, 3
 CREATOR_ACL = 0
 
 ONLY_DELAY = {"paddock.maxRequestsPerConnection", "paddock.maxRequestBytesPerConnection"}
@@ -111,15 +112,16 @@ class Client:
         self.process = None
 
 
-def row(key, settings, only=None):
-    """Runs the method for each client, or for those in `only`, with a new server. The log and the metric must name `key`."""
+def row(key, settings, only=None, counters=None):
+    """Runs the method for each client, or for those in `only`, with a new server. The log and the metric must name `key`.
+    `counters`: the server starts with these nodes and sequence counters."""
     ROWS.add(key)
 
     def decorate(method):
         def test(self):
             for client in [client for client in self.clients if only is None or client.name in only]:
                 with self.subTest(client.name):
-                    self.start(key, settings, client.name)
+                    self.start(key, settings, client.name, counters)
                     try:
                         method(self, client)
                         self.assert_reported()
@@ -158,11 +160,13 @@ class Refusals(cases.ServerCase):
         for client in cls.clients:
             cls.addClassCleanup(client.stop)
 
-    def start(self, key, settings, name):
+    def start(self, key, settings, name, counters=None):
         self.key = key
         admin = {"admin.enableServer": "true", "admin.serverPort": self.admin_port, "admin.serverAddress": "127.0.0.1"}
         self.server = Server(cases.options.server, self.directory / name, self.port, {"maxSessionTimeout": SESSION_MS, **admin, **settings})
         self.addCleanup(self.server.kill)
+        if counters:
+            write_snapshot(self.directory / name / "data", counters)
         self.server.start().wait_listening(("127.0.0.1", self.admin_port))
 
     def counts(self):
@@ -280,6 +284,15 @@ class Refusals(cases.ServerCase):
     def test_depth_of_a_path(self, client):
         self.connect(client)
         self.assertEqual([client.create(), client.create("/a"), client.multi("/a"), client.multi()], [OK, BAD_ARGUMENTS, BAD_ARGUMENTS, OK])
+
+    @row("sequence_numbers", {}, counters={"/lock": 2**31 - 1})
+    def test_end_of_the_sequence_numbers(self, client):
+        def contend():
+            return [client("create", "/lock/a-", 0, EPHEMERAL_SEQUENTIAL, 1), client("multi", "/lock/b-", 0, EPHEMERAL_SEQUENTIAL, 1, 2)]
+        self.connect(client)
+        self.assertEqual(contend(), [BAD_ARGUMENTS] * 2)
+        self.server.wait_logged("event=limit_reached .*delete it and create it again")
+        self.assertEqual([client("delete", "/lock"), client("create", "/lock", 0, 0, 1), *contend()], [OK] * 4)
 
     @row("paddock.maxAclEntries", {"paddock.maxAclEntries": 2})
     def test_entries_of_an_acl(self, client):

@@ -77,6 +77,14 @@ class Init(cases.ServerCase):
         self.assertTrue(added["commands"][-1].endswith("create /shop '' x509:CN=shop:cdrw"))
         self.assertRegex(config(), "(?s)\npaddock.isolation=true\n.*\npaddock.reader.bob=CN=bob\n")
         self.assertIn("\nformat 3\n", (self.prod / "inventory").read_text())
+        self.assertNotIn("enforceQuota", config())
+
+    def test_an_ensemble_that_is_isolated_from_the_start_enforces_quotas_on_later_servers_too(self):
+        self.init("zk1", "--isolate")
+        self.init("zk2", "zk3")
+        for host in "zk1", "zk3":
+            self.assertIn("\nenforceQuota=true\n", (self.prod / "servers" / host / "zoo.cfg").read_text())
+        self.assertIn("\nformat 4\n", (self.prod / "inventory").read_text())
 
     def test_a_readers_key_is_treated_like_any_other(self):
         key = "readers/bob/client.pem"

@@ -66,7 +66,7 @@ class Shell(IsolatedCase):
         self.run_as("app", "lock", "nightly", "--", "true")
 
     def test_a_refusal_names_the_gate_and_its_remedy_works(self):
-        server = self.start(ISOLATED)
+        server = self.start(ISOLATED | {"enforceQuota": "true"})
         self.keys.issue("other", "/CN=other")
         for command in ("get /app/open", "get /app/missing", "create /app/open/a"):
             self.assertIn("with isolation, the ACL of /app must admit you", self.run_as("other", *command.split(), code=NO_PERMISSION))

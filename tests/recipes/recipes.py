@@ -364,7 +364,7 @@ class WornOut(Case):
     """Directories whose counter of children comes to its end. Servers from 3.6 on stay at the last number, and Apache's counts
     on from the lowest ones for as long as creations are under way together: numbers then say nothing about the order."""
 
-    LINES = ("lock", "rw", "election", "queue", "order")
+    LINES = ("lock", "rw", "election", "queue", "order", "latch", "seats-__lock__", "curator", "curator/locks", "curator/leases")
     LAST = 2**31 - 1
     ROUNDS = 8
 
@@ -440,6 +440,28 @@ class WornOut(Case):
         self.assertTrue(all(agent.silent(wait, 0.2) for agent, wait in zip(agents[1:], waiting)))
         agents[0].ask("release", tag)
         self.await_true(lambda: not all(agent.silent(wait, 0.05) for agent, wait in zip(agents[1:], waiting)))
+
+    def test_a_semaphore_has_as_many_holders_as_leases(self):
+        for directory in "/seats-__lock__", "/curator/locks", "/curator/leases":
+            self.wear_out(directory)
+        agent = self.agent()
+        for path, naming in ("/seats", "kazoo"), ("/curator", "curator"):
+            first, _ = agent.ask("semaphore", path, naming, "-", 2)
+            agent.ask("semaphore", path, naming, "-", 2)
+            third = agent.begin("semaphore", path, naming, "-", 2)
+            self.assertTrue(agent.silent(third, 0.3))
+            agent.ask("release", first)
+            self.assertEqual(agent.next(third)[0], "ok")
+
+    def test_a_latch_has_one_leader(self):
+        self.wear_out("/latch")
+        first, second = self.agent(), self.agent()
+        leading, _ = first.ask("latch", "/latch", "curator")
+        self.assertEqual(first.next(leading)[0], "gained")
+        waiting, _ = second.ask("latch", "/latch", "curator")
+        self.assertTrue(second.silent(waiting, 0.3))
+        first.close()
+        self.assertEqual(second.next(waiting)[0], "gained")
 
     def test_a_queue_refuses_an_item_whose_number_is_taken(self):
         self.ask_the_leader()

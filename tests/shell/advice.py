@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 """An error names its cause, and its advice works: advice.py SERVER --shell build/bin/paddock."""
 import contextlib
+import os
 import re
 import shlex
 import socketserver
 import ssl
+import struct
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -13,6 +15,7 @@ from shell_case import Server, ShellCase, cases, free_port, main
 
 # isort: split
 from harness.ensemble import Ensemble
+from harness.jute import Writer
 from harness.keys import Keys
 from kazoo.client import KazooClient
 
@@ -23,6 +26,26 @@ TIMEOUT = ("-t", "2")
 
 def local(port):
     return f"127.0.0.1:{port}"
+
+
+@contextlib.contextmanager
+def server_that_answers(text):
+    """Yields the address of a server that grants a session, and responds to every request with this string."""
+    class Handler(socketserver.StreamRequestHandler):
+        def handle(self):
+            has_session = False
+            while length := self.rfile.read(4):
+                xid = self.rfile.read(struct.unpack(">i", length)[0])[:4]
+                reply = Writer().raw(xid).long(1).int(0).text(text) if has_session else Writer().int(0).int(30000).long(1).buffer(bytes(16))
+                self.wfile.write(Writer().buffer(reply.bytes()).bytes())
+                has_session = True
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            yield local(server.server_address[1])
+        finally:
+            server.shutdown()
 
 
 class FailedConnections(ShellCase):
@@ -267,7 +290,7 @@ class Hints(ShellCase):
                 ("ls --cacert=f", 2, "'--ca'", None),
                 ("-s '@;@' ls", 2, "separate servers with commas", "-s @,@ ls"),
                 ("lock -n job -- true", 125, "'--wait 0'", "lock --wait 0 job -- true"),
-                ("setquota -N 1 /b", 0, "enforceQuota=true", None),
+                ("setquota -N 1 /b", 1, "enforceQuota=true", None),
                 ("create /c x auth::cdrwa", 1, "log in first", "create /c x auth::cdrwa --digest bob:secret"),
                 ("setAcl /a auth::cdrwa", 1, "log in first", "setAcl /a auth::cdrwa --digest bob:secret")):
             with self.subTest(typed):
@@ -320,6 +343,22 @@ class Hints(ShellCase):
         self.assertEqual(code, 1)
         self.assertIn("add --yes", err)
         self.out(*words, "--yes")
+
+    def test_a_limit_for_a_name_that_is_not_utf8_is_refused_and_one_for_the_address_works(self):
+        name = os.fsdecode(b"digest:m\xfcller")
+        for words in ("add", name, "--requests", "5"), ("remove", name):
+            code, _, err = self.run_shell("limit", *words)
+            self.assertEqual(code, 2, err)
+            self.assertIn("not valid UTF-8; give the client's address", err)
+        self.assertEqual(self.documents("limit", "list"), [])
+        self.out("limit", "add", "192.0.2.7", "--requests", "5")
+        self.out("limit", "remove", "192.0.2.7")
+
+    def test_a_malformed_response_ends_the_shell_with_an_error(self):
+        for answer, cause in ('{"removed":"yes"}', "Unexpected error"), ("[" * 100000, "more than 100 levels"):
+            with self.subTest(cause), server_that_answers(answer) as address:
+                code, _, err = self.run_shell("limit", "remove", "/a", "--at", address)
+                self.assertEqual((code, cause in err), (1, True), err)
 
     def test_top_ranks_only_valid_paths_of_applications(self):
         self.out("lock", "job", "--", "true")

@@ -89,7 +89,7 @@ class Options(transcripts.TranscriptCase):
                          "paddock.etcd.address": "127.0.0.1", "paddock.etcd.port": etcd,
                          "ssl.keyStore.location": keys.store("server"), "ssl.trustStore.location": keys.ca,
                          "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-                         "java.security.auth.login.config": self.directory / "server.jaas"}
+                         "java.security.auth.login.config": self.directory / "server.jaas", "enforceQuota": "true"}
         self.server = self.start_server("configured")
         programs = self.directory / "bin"
         programs.mkdir()

@@ -130,7 +130,7 @@ class ZkCli(ShellCase):
         # One conversation each, a mark between two commands: what both refuse in the same words.
         script = "".join(f"{line}\nls /zookeeper/quota/mark\n" for line in SAME)
         theirs = self.zkcli(text=script + "quit\n").stdout
-        self.server = self.start_server("again")
+        self.server = self.start_server("again", enforceQuota="true")  # or `setquota -N` needs --zkcli
         self.address = "127.0.0.1:%d" % self.server.port
         ours = self.paddock(text=script).stdout
         mark = "Node does not exist: /zookeeper/quota/mark\n"

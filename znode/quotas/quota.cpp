@@ -46,6 +46,21 @@ bool is_valid_pair(std::string_view pair) {
 
 }  // namespace
 
+std::string_view quota_target(std::string_view path, std::string_view name) {
+  if (!path.starts_with(kQuotaRoot) || last_component(path) != name) return {};
+  path.remove_prefix(kQuotaRoot.size());
+  path.remove_suffix(name.size() + 1);
+  return path.starts_with('/') ? path : std::string_view();
+}
+
+std::string quota_node_path(std::string_view target, std::string_view name) {
+  std::string path(kQuotaRoot);
+  path += target;
+  path += '/';
+  path += name;
+  return path;
+}
+
 bool is_valid_quota_write(std::string_view path, const jute::Buffer& data) {
   if (!path.starts_with(kQuotaRoot) || !path.substr(kQuotaRoot.size()).starts_with('/')) return true;
   if (const std::string_view name = last_component(path); name != kLimitsNode && name != kStatsNode)

@@ -27,6 +27,12 @@ inline constexpr std::string_view kQuotaRoot = "/zookeeper/quota";
 inline constexpr std::string_view kLimitsNode = "zookeeper_limits";
 inline constexpr std::string_view kStatsNode = "zookeeper_stats";
 
+// "/zookeeper/quota/a/b/<name>" -> "/a/b". Empty for other nodes and for a quota on the root, which ZooKeeper
+// ignores.
+std::string_view quota_target(std::string_view path, std::string_view name);
+// The reverse.
+std::string quota_node_path(std::string_view target, std::string_view name);
+
 // Whether a client may write `data` to `path`. A limits or stats node needs a well-formed text, and cannot be
 // for the root. ZooKeeper before 3.9.7 throws an exception when it uses another one.
 bool is_valid_quota_write(std::string_view path, const jute::Buffer& data);

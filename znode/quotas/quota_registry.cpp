@@ -5,29 +5,9 @@
 #include "znode/quotas/quota.h"
 
 namespace paddock::znode {
-namespace {
-
-// "/zookeeper/quota/a/b/zookeeper_limits" -> "/a/b". Nothing for other nodes and for a quota on the root,
-// which ZooKeeper ignores.
-std::string_view quota_target(std::string_view path, std::string_view name) {
-  if (!path.starts_with(kQuotaRoot) || last_component(path) != name) return {};
-  path.remove_prefix(kQuotaRoot.size());
-  path.remove_suffix(name.size() + 1);
-  return path.starts_with('/') ? path : std::string_view();
-}
-
-std::string stats_path(std::string_view prefix) {
-  std::string path(kQuotaRoot);
-  path += prefix;
-  path += '/';
-  path += kStatsNode;
-  return path;
-}
-
-}  // namespace
 
 void QuotaRegistry::created(std::string_view path, size_t data_bytes) {
-  if (const auto target = quota_target(path, kLimitsNode); !target.empty()) prefixes_.emplace(target);
+  if (const auto target = quota_target(path, kLimitsNode); !target.empty()) register_limits(target);
   if (const auto target = quota_target(path, kStatsNode); !target.empty()) recount(target);
   add_usage(path, 1, static_cast<int64_t>(data_bytes));
 }
@@ -35,12 +15,27 @@ void QuotaRegistry::created(std::string_view path, size_t data_bytes) {
 void QuotaRegistry::removed(std::string_view path, size_t data_bytes) {
   if (const auto target = quota_target(path, kLimitsNode); !target.empty()) {
     prefixes_.erase(std::string(target));
+    hard_prefixes_.erase(std::string(target));
   }
   add_usage(path, -1, -static_cast<int64_t>(data_bytes));
 }
 
 void QuotaRegistry::data_changed(std::string_view path, int64_t growth) {
+  if (prefixes_.empty()) return;
+  if (const auto target = quota_target(path, kLimitsNode); contains(target)) register_limits(target);
   add_usage(path, 0, growth);
+}
+
+void QuotaRegistry::register_limits(std::string_view prefix) {
+  const Tree& tree = nodes_.tree();
+  const NodeIndex node = tree.find(quota_node_path(prefix, kLimitsNode));
+  const QuotaText limits = node == kNoNode ? QuotaText() : QuotaText::parse(tree.data(node).view());
+  prefixes_.emplace(prefix);
+  if (limits.count_hard_limit > -1 || limits.byte_hard_limit > -1) {
+    hard_prefixes_.emplace(prefix);
+  } else {
+    hard_prefixes_.erase(std::string(prefix));
+  }
 }
 
 std::string_view QuotaRegistry::prefix_of(std::string_view path) const {
@@ -52,7 +47,7 @@ std::string_view QuotaRegistry::prefix_of(std::string_view path) const {
 void QuotaRegistry::add_usage(std::string_view path, int64_t count, int64_t bytes) {
   const std::string_view prefix = prefix_of(path);
   if (prefix.empty()) return;
-  const NodeIndex stats = nodes_.tree().find(stats_path(prefix));
+  const NodeIndex stats = nodes_.tree().find(quota_node_path(prefix, kStatsNode));
   if (stats == kNoNode) return;
   QuotaText usage = QuotaText::parse(nodes_.tree().data(stats).view());
   usage.count += count;
@@ -74,7 +69,7 @@ bool QuotaRegistry::recount(std::string_view prefix) {
 }
 
 bool QuotaRegistry::write_stats(std::string_view prefix, const std::string& text) {
-  const std::string path = stats_path(prefix);
+  const std::string path = quota_node_path(prefix, kStatsNode);
   const NodeIndex stats = nodes_.tree().find(path);
   if (stats == kNoNode || nodes_.tree().data(stats) == jute::Buffer(text)) return false;
   nodes_.set_data(stats, path, text, nodes_.tree().persisted(stats));
@@ -83,17 +78,18 @@ bool QuotaRegistry::write_stats(std::string_view prefix, const std::string& text
 
 std::vector<std::string> QuotaRegistry::rebuild() {
   prefixes_.clear();
+  hard_prefixes_.clear();
   const Tree& tree = nodes_.tree();
   if (const NodeIndex top = tree.find(kQuotaRoot); top != kNoNode) {
     for_each_below(tree, top, [&](NodeIndex node) {
       if (tree.name(node) != kLimitsNode || tree.child_count(node) > 0) return;
       const std::string path = tree.path(node);
-      if (const auto target = quota_target(path, kLimitsNode); !target.empty()) prefixes_.emplace(target);
+      if (const auto target = quota_target(path, kLimitsNode); !target.empty()) register_limits(target);
     });
   }
   std::vector<std::string> changed;
   for (const std::string& prefix : prefixes_) {
-    if (recount(prefix)) changed.push_back(stats_path(prefix));
+    if (recount(prefix)) changed.push_back(quota_node_path(prefix, kStatsNode));
   }
   return changed;
 }

@@ -25,11 +25,16 @@ class QuotaRegistry {
 
   // The longest prefix of `path` that has a quota; "" if none. A view into `path`.
   std::string_view prefix_of(std::string_view path) const;
+  bool contains(std::string_view prefix) const { return prefixes_.contains(prefix); }
+  bool empty() const { return prefixes_.empty(); }
+  // The number of quotas with a hard limit.
+  size_t hard_quotas() const { return hard_prefixes_.size(); }
 
   // Finds all quotas in the tree and counts their usage afresh. The stats nodes whose text that changed.
   std::vector<std::string> rebuild();
 
  private:
+  void register_limits(std::string_view prefix);
   void add_usage(std::string_view path, int64_t count, int64_t bytes);
   // False if the text was right already, or there is no stats node.
   bool recount(std::string_view prefix);
@@ -37,6 +42,7 @@ class QuotaRegistry {
 
   NodeStore& nodes_;
   std::set<std::string, std::less<>> prefixes_;
+  std::set<std::string, std::less<>> hard_prefixes_;  // a subset
 };
 
 }  // namespace paddock::znode

@@ -4,8 +4,10 @@
 
 #include "protocol/base/check.h"
 #include "protocol/base/id_cache.h"
+#include "protocol/base/paths.h"
 #include "protocol/jute/codec.h"
 #include "znode/digests/digest.h"
+#include "znode/nodes/tree_walk.h"
 
 namespace paddock::znode {
 namespace {
@@ -14,9 +16,14 @@ bool is_open(const AclView& acl) {
   return acl.size() == 1 && acl.items[0] == client::Acl{client::kPermAll, {"world", "anyone"}};
 }
 
+// For AclDecisions. It differs from every AclId.
+uint64_t own_acl_number(uint32_t record) {
+  return uint64_t{1} << 32 | record;
+}
+
 }  // namespace
 
-Overlay::Overlay(const State& state) : state_(state), index_(records_) {}
+Overlay::Overlay(const State& state) : state_(state), index_(records_), quotas_(state) {}
 
 bool Overlay::is_of_closed_session(NodeIndex node) const {
   return !closed_sessions_.empty() && closed_sessions_.contains(state_.tree().owner(node));
@@ -79,22 +86,28 @@ int64_t Overlay::data_length(const Place& place) const {
 // Only the reserved ACL stops a super user.
 bool Overlay::is_reserved(const Place& place) const {
   static const Identities super_user = {{"super", ""}};
-  return !allows(place, client::kPermAll, super_user);
+  AclDecisions own;
+  return !allows(place, client::kPermAll, super_user, own);
 }
 
 bool Overlay::allows(const Place& place, int32_t perms, const Identities& who) const {
+  return allows(place, perms, who, decisions_);
+}
+
+bool Overlay::allows(const Place& place, int32_t perms, const Identities& who, AclDecisions& known) const {
   const Tree& tree = state_.tree();
   NodeIndex node = place.node_;
   if (place.record_ != kNoRecord) {
     const Record& record = records_[place.record_];
     if (record.acl == AclSource::open) return znode::allows(AclView(), perms, who, state_.options());
     if (record.acl == AclSource::own) {
-      const std::optional<AclView> acl = jute::decoded<AclView>(record.own_acl);
-      return znode::allows(*acl, perms, who, state_.options());
+      return known.remembered(own_acl_number(place.record_), perms, [&] {
+        return znode::allows(*jute::decoded<AclView>(record.own_acl), perms, who, state_.options());
+      });
     }
     node = tree.find(record.path);
   }
-  return znode::allows(state_.acls().list(tree.acl(node)), perms, who, state_.options());
+  return known.allows(state_.acls(), tree.acl(node), perms, who, state_.options());
 }
 
 // A node with an outstanding child has a record, because its pzxid has changed.
@@ -139,16 +152,40 @@ std::vector<std::string> Overlay::ephemerals_of(int64_t session) const {
   return paths;
 }
 
+// Walks the tree and corrects the sum by the records, because list_children() would build every path.
+ProposedQuotas::Amount Overlay::measure_subtree(std::string_view top) const {
+  const Tree& tree = state_.tree();
+  ProposedQuotas::Amount sum;
+  const auto add_applied = [&](NodeIndex node, int64_t sign) {
+    if (node == kNoNode || is_of_closed_session(node)) return;
+    sum.count += sign;
+    sum.bytes += sign * static_cast<int64_t>(tree.data(node).size());
+  };
+  if (const NodeIndex root = tree.find(top); root != kNoNode)
+    for_each_below(tree, root, [&](NodeIndex node) { add_applied(node, 1); });
+  for (const Change& change : changes_) {
+    const Record& record = records_[change.record];
+    if (record.zxid != change.zxid || !is_at_or_below(record.path, top)) continue;
+    add_applied(tree.find(record.path), -1);
+    if (!record.exists) continue;
+    sum.count += 1;
+    sum.bytes += record.data_length;
+  }
+  return sum;
+}
+
 void Overlay::begin(Zxid zxid, bool revocable) {
   digest_ = digest();
   digest_before_ = digest_;
   zxid_ = zxid;
   revocable_ = revocable;
+  decisions_.clear();
   undo_.clear();
 }
 
 void Overlay::revoke() {
   PADDOCK_CHECK(revocable_, "transaction {:#x} was not begun as revocable", zxid_.value);
+  decisions_.clear();
   while (!undo_.empty()) {
     Undo& undo = undo_.back();
     if (undo.before) {
@@ -163,6 +200,7 @@ void Overlay::revoke() {
     changes_.pop_back();
   }
   digest_ = digest_before_;
+  quotas_.revoke(zxid_);
 }
 
 void Overlay::create(Place& place, const client::StatPersisted& stat, const jute::Buffer& data,
@@ -175,9 +213,14 @@ void Overlay::create(Place& place, const client::StatPersisted& stat, const jute
   record.prefix = digest_prefix(record.path, data);
   record.is_new = true;
   assign_acl(record, acl);
+  decisions_.forget(own_acl_number(place.record_));
   set_new_ephemeral(place.record_, kind(place) == NodeKind::ephemeral);
   index_child(place.record_, true);
   update_digest(record);
+  if (quotas_.is_affected_by(record.path)) {
+    quotas_.created(zxid_, record.path, data.view(),
+                    [this](std::string_view top) { return measure_subtree(top); });
+  }
 }
 
 void Overlay::remove(Place& place) {
@@ -186,6 +229,7 @@ void Overlay::remove(Place& place) {
   record.exists = place.exists_ = false;
   set_new_ephemeral(place.record_, false);
   update_digest(record);
+  if (quotas_.is_affected_by(record.path)) quotas_.removed(zxid_, record.path, record.data_length);
 }
 
 std::vector<std::string> Overlay::remove_unchanged_ephemerals(int64_t session) {
@@ -206,6 +250,8 @@ std::vector<std::string> Overlay::remove_unchanged_ephemerals(int64_t session) {
     if (changed_nodes.contains(node)) continue;
     parents.insert(tree.parent(node));
     digest_ -= tree.digest_of(node);
+    if (quotas_.is_counting())
+      quotas_.removed(zxid_, tree.path(node), static_cast<int64_t>(tree.data(node).size()));
   }
   for (const NodeIndex parent : parents) {
     const std::string path = tree.path(parent);
@@ -236,10 +282,13 @@ void Overlay::assign_acl(Record& record, const AclView& acl) {
 void Overlay::set_acl(Place& place, const client::StatPersisted& stat, const AclView& acl) {
   set_stat(place, stat);
   assign_acl(change(place), acl);
+  decisions_.forget(own_acl_number(place.record_));
 }
 
 void Overlay::set_data(Place& place, const client::StatPersisted& stat, const jute::Buffer& data) {
   Record& record = change(place);
+  if (quotas_.is_affected_by(record.path))
+    quotas_.data_changed(zxid_, record.path, data.view(), record.data_length);
   record.stat = stat;
   record.data_length = static_cast<int32_t>(data.size());
   record.prefix = digest_prefix(record.path, data);
@@ -337,6 +386,7 @@ void Overlay::drop_record(uint32_t index) {
 }
 
 void Overlay::applied(Zxid zxid) {
+  quotas_.applied(zxid);
   if (children_indexed_until_ && *children_indexed_until_ <= zxid) {
     children_indexed_until_.reset();
     created_children_.clear();
@@ -352,6 +402,7 @@ void Overlay::applied(Zxid zxid) {
 }
 
 void Overlay::reset() {
+  quotas_.reset();
   index_.clear();
   records_ = std::vector<Record>();
   free_.clear();

@@ -8,7 +8,7 @@
 // 1. There is a record of a node exactly while a transaction that changes the node is outstanding. The
 //    exception is remove_unchanged_ephemerals(), which keeps one entry for a whole session.
 // 2. Any other node without a record is as the tree has it.
-// 3. digest() is the tree's after all outstanding transactions.
+// 3. digest() is the tree's after all outstanding transactions, and so are quotas().
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -25,8 +25,10 @@
 #include "protocol/base/ids.h"
 #include "protocol/client/records.h"
 #include "znode/acls/acl.h"
+#include "znode/acls/acl_decisions.h"
 #include "znode/nodes/cell_index.h"
 #include "znode/state.h"
+#include "znode/writes/proposed_quotas.h"
 
 namespace paddock::znode {
 
@@ -59,6 +61,7 @@ class Overlay {
   NodeKind kind(const Place& place) const;
   int32_t child_count(const Place& place) const;
   int64_t data_length(const Place& place) const;
+  // Requires: `who` is the same from begin() to the end of the transaction.
   bool allows(const Place& place, int32_t perms, const Identities& who) const;
   bool is_reserved(const Place& place) const;
   // Appends the paths of its children. `place` must not view one of `paths`.
@@ -67,6 +70,7 @@ class Overlay {
   // The paths of a session's ephemerals.
   std::vector<std::string> ephemerals_of(int64_t session) const;
   uint64_t digest() const { return index_.size() == 0 ? state_.tree().digest() : digest_; }
+  const ProposedQuotas& quotas() const { return quotas_; }
 
   // Changes from here on are those of `zxid`. Only a transaction begun as revocable can be revoked.
   void begin(Zxid zxid, bool revocable);
@@ -124,7 +128,9 @@ class Overlay {
     std::optional<Record> before;  // nothing: there was no record
   };
 
+  bool allows(const Place& place, int32_t perms, const Identities& who, AclDecisions& known) const;
   bool is_of_closed_session(NodeIndex node) const;
+  ProposedQuotas::Amount measure_subtree(std::string_view top) const;
   Record& change(Place& place);
   void load(const Place& place, Record& record) const;
   void update_digest(Record& record);
@@ -148,12 +154,14 @@ class Overlay {
   std::optional<Zxid> children_indexed_until_;
   uint64_t digest_ = 0;  // counts only while there are records
   size_t touched_bytes_ = 0;
+  ProposedQuotas quotas_;
 
   // Of the transaction that was begun last.
   Zxid zxid_;
   bool revocable_ = false;
   uint64_t digest_before_ = 0;
   std::vector<Undo> undo_;
+  mutable AclDecisions decisions_;
 };
 
 }  // namespace paddock::znode

@@ -5,6 +5,7 @@
 
 #include "protocol/base/paths.h"
 #include "protocol/client/create_mode.h"
+#include "protocol/client/sequence_end.h"
 #include "protocol/jute/codec.h"
 #include "protocol/txn/txn.h"
 #include "znode/quotas/quota.h"
@@ -136,6 +137,11 @@ ErrorCode prepare_create(Preparation& preparation, const CreateOrder& order, jut
     return is_over(limits.path_bytes, static_cast<int64_t>(path.size()))
                ? preparation.refuse(OwnLimit::path_bytes, limits.path_bytes)
                : preparation.refuse(OwnLimit::path_depth, limits.path_depth);
+  }
+  if (client::have_numbers_ended(parent_cversion) &&
+      static_cast<CreateMode>(order.flags) == CreateMode::ephemeral_sequential &&
+      !client::has_czxid_order_mark(last_component(path))) {
+    return preparation.refuse(OwnLimit::sequence_numbers, INT32_MAX);
   }
   Overlay::Place node = overlay.find(path);
   if (node.exists()) return ErrorCode::node_exists;

@@ -1,18 +1,8 @@
-// Enforced quotas: checked against the usage in the applied tree, not against what is outstanding.
-#include <string>
-
-#include "znode/quotas/quota.h"
+// Enforced quotas, checked against the usage after all proposed writes.
 #include "znode/writes/preparation.h"
 
 namespace paddock::znode {
 namespace {
-
-// Nothing if there is no such node, as after its deletion.
-std::optional<QuotaText> read_quota(const Tree& tree, const std::string& quota_path, std::string_view name) {
-  const NodeIndex node = tree.find(quota_path + "/" + std::string(name));
-  if (node == kNoNode) return std::nullopt;
-  return QuotaText::parse(tree.data(node).view());
-}
 
 // A soft limit counts where there is no hard one.
 std::optional<QuotaExcess> excess(QuotaExcess::What what, int64_t used, int64_t difference,
@@ -27,19 +17,17 @@ std::optional<QuotaExcess> excess(QuotaExcess::What what, int64_t used, int64_t 
 
 ErrorCode quota_error(Preparation& preparation, std::string_view path, int64_t bytes_difference,
                       int64_t count_difference) {
-  const State& state = preparation.state;
-  if (!state.options().enforce_quota) return ErrorCode::ok;
-  const std::string prefix = state.quota_prefix(path);
+  const ProposedQuotas& quotas = preparation.overlay.quotas();
+  if (!quotas.is_counting()) return ErrorCode::ok;
+  const std::string_view prefix = quotas.prefix_of(path);
   if (prefix.empty()) return ErrorCode::ok;
-  const std::string quota_path = std::string(kQuotaRoot) + prefix;
-  const std::optional<QuotaText> limits = read_quota(state.tree(), quota_path, kLimitsNode);
-  const std::optional<QuotaText> usage = read_quota(state.tree(), quota_path, kStatsNode);
+  const auto [limits, usage] = quotas.find(prefix);
   if (!limits || !usage) return ErrorCode::ok;
   const std::optional<QuotaExcess> excesses[] = {
-      excess(QuotaExcess::What::count, usage->count, count_difference, limits->count,
-             limits->count_hard_limit),
-      excess(QuotaExcess::What::bytes, usage->bytes, bytes_difference, limits->bytes,
-             limits->byte_hard_limit)};
+      excess(QuotaExcess::What::count, usage->count, count_difference, limits->soft.count,
+             limits->hard.count),
+      excess(QuotaExcess::What::bytes, usage->bytes, bytes_difference, limits->soft.bytes,
+             limits->hard.bytes)};
   for (const std::optional<QuotaExcess>& found : excesses) {
     if (!found) continue;
     preparation.excesses.push_back(*found);

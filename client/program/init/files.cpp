@@ -68,6 +68,7 @@ std::string isolation_text(const Inventory& inventory) {
   std::string text;
   if (inventory.is_isolated)
     text += "\n# The ACL of a top-level node guards everything below it.\npaddock.isolation=true\n";
+  if (inventory.enforces_quotas) text += "# Hard quotas reject writes.\nenforceQuota=true\n";
   if (!inventory.readers.empty())
     text += "\n# These certificates may read every znode, and change nothing.\n";
   for (const std::string& name : inventory.readers) text += fmt::format("paddock.reader.{0}=CN={0}\n", name);

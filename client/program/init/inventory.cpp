@@ -72,6 +72,11 @@ bool add_format_3_entry(Inventory& inventory, const std::vector<std::string_view
   return words[2] == "removed" || words[2] == "active";
 }
 
+bool add_format_4_entry(Inventory& inventory, const std::vector<std::string_view>& words) {
+  return words[0] == "enforces-quotas" && words.size() == 1 &&
+         !std::exchange(inventory.enforces_quotas, true);
+}
+
 bool add_entry(Inventory& inventory, const std::vector<std::string_view>& words) {
   if (words[0] == "file" && words.size() == 3) {
     inventory.checksums[std::string(words[1])].emplace(words[2]);
@@ -107,6 +112,7 @@ size_t Inventory::voter_count() const {
 }
 
 int Inventory::format() const {
+  if (enforces_quotas) return 4;
   if (is_isolated || !readers.empty() || !former_readers.empty()) return 3;
   const bool has_keys = !admins.empty() || !former_admins.empty() || !revocations.empty();
   return has_keys || password_time > 0 || ca_rounds > 0 ? 2 : 1;
@@ -124,6 +130,7 @@ std::string Inventory::to_text() const {
   for (const std::string& reader : readers) text += fmt::format("reader {} active\n", reader);
   for (const std::string& reader : former_readers) text += fmt::format("reader {} removed\n", reader);
   if (is_isolated) text += "isolated\n";
+  if (enforces_quotas) text += "enforces-quotas\n";
   for (const auto& [name, earliest] : revocations) text += fmt::format("revoked {} {}\n", name, earliest);
   if (password_time > 0) text += fmt::format("password {}\n", password_time);
   if (ca_rounds > 0) text += fmt::format("ca-rounds {} {}\n", ca_rounds, first_ca);
@@ -143,14 +150,16 @@ Result<Inventory> parse_inventory(std::string_view text) {
     if (line.empty() || line.starts_with('#')) continue;
     if (format.empty()) {
       format = line;
-      if (format == "format 1" || format == "format 2" || format == "format 3") continue;
-      return make_fault("line {} is not 'format 1', 2 or 3, so a later release or another program wrote it",
+      if (format == "format 1" || format == "format 2" || format == "format 3" || format == "format 4")
+        continue;
+      return make_fault("line {} is not 'format 1' to 4, so a later release or another program wrote it",
                         number);
     }
     const std::vector<std::string_view> words = parts_of(line, ' ');
     const bool is_valid = add_entry(inventory, words) ||
                           (format != "format 1" && add_format_2_entry(inventory, words)) ||
-                          (format == "format 3" && add_format_3_entry(inventory, words));
+                          (format >= "format 3" && add_format_3_entry(inventory, words)) ||
+                          (format == "format 4" && add_format_4_entry(inventory, words));
     if (!is_valid) return make_fault("line {} is invalid", number);
   }
   if (inventory.servers.empty()) return make_fault("it lists no server");

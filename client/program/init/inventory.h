@@ -5,7 +5,8 @@
 // entry, so that no other host gets their id. A removed client, reader or administrator keeps its
 // revocation.
 //
-// The file has the lowest format that can hold it. Release 0.5.0 reads format 1, and 0.6.0 format 2.
+// The file has the lowest format that can hold it. Release 0.5.0 reads format 1, 0.6.0 format 2, and
+// 0.8.0 format 3.
 #pragma once
 
 #include <cstddef>
@@ -53,6 +54,9 @@ struct Inventory {
   bool is_isolated = false;
   std::set<std::string> readers = {};
   std::set<std::string> former_readers = {};  // may be administrators now
+
+  // Format 4
+  bool enforces_quotas = false;
 
   // The servers that have not been removed.
   std::vector<Server> members() const;

@@ -129,6 +129,9 @@ class Planner {
     const std::set<std::string> earlier_clients = inventory().clients;
     if (Status added = add_users(); !added) return added;
     if (request_.isolates) inventory().is_isolated = true;
+    // Without isolation, any client could stop the others' writes with a quota. In a running ensemble,
+    // forgotten quotas would begin to refuse writes.
+    if (request_.isolates && is_first_run_) inventory().enforces_quotas = true;
     if (inventory().voter_count() == 0) {
       return make_fault(
           "no voter would remain; name the new servers too. If the old ones are lost, see "

@@ -18,6 +18,7 @@
 #include "server/system/process.h"
 #include "server/system/version.h"
 #include "server/zookeeper/operators/operator_rights.h"
+#include "znode/quotas/quota_registry.h"
 
 namespace paddock {
 namespace {
@@ -131,6 +132,8 @@ reports::ServerReport LocalServer::report() const {
   report.cannot_save_tree = status.integrity.cannot_save;
   report.saved_tree = status.integrity.saved_file;
   if (const int64_t limit = parts_.settings.zookeeper.limits.sessions; limit > 0) report.max_sessions = limit;
+  report.enforces_quotas = parts_.settings.znode.enforce_quota;
+  report.hard_quotas = static_cast<int64_t>(parts_.replica.state().quotas().hard_quotas());
   if (parts_.settings.exceeds_apache_buffer) report.raised_max_buffer = parts_.settings.clients.max_frame;
   for (const std::string& restriction : parts_.settings.unsupported_restrictions) {
     if (!report.unsupported_restrictions.empty()) report.unsupported_restrictions += ", ";

@@ -133,6 +133,14 @@ void RemarkLog::take(const zookeeper::LossyDigest& digest, Instant now) {
 void RemarkLog::take(const zookeeper::LimitReached& reached, Instant now) {
   const int64_t times = limits_[reached.key].happened(now, kLimitsIntervalMs);
   if (times == 0) return;
+  if (reached.advice != nullptr) {
+    logging::warn("limit_reached", {{"key", logging::word(reached.key)},
+                                    {"limit", reached.limit},
+                                    {"address", logging::word(reached.address)},
+                                    {"advice", reached.advice},
+                                    {"times", times}});
+    return;
+  }
   logging::warn("limit_reached", {{"key", logging::word(reached.key)},
                                   {"limit", reached.limit},
                                   {"address", logging::word(reached.address)},

@@ -49,6 +49,7 @@ struct LimitReached {
   const char* key = "";  // the setting
   int64_t limit = 0;
   std::string address;
+  const char* advice = nullptr;  // null: none
 };
 
 // A client was refused. It sees at most that its connection closes.

@@ -54,7 +54,8 @@ void Refusals::refuse(ExceededLimit exceeded, ClientConnection& connection, cons
 
 void Refusals::report(ExceededLimit exceeded, std::string_view address) {
   ++counts_.at(static_cast<size_t>(exceeded.limit));
-  remarks_.add(LimitReached{znode::rule_of(exceeded.limit).key, exceeded.value, std::string(address)});
+  const znode::LimitRule& rule = znode::rule_of(exceeded.limit);
+  remarks_.add(LimitReached{rule.key, exceeded.value, std::string(address), rule.advice});
 }
 
 // A transaction does not name its limit, but only those on ephemeral nodes put this code into one.

@@ -346,8 +346,15 @@ class Corpus:
         if kind < 0.3:
             name = self.random.choice(("/zookeeper_limits", "/zookeeper_stats"))
             return Step(connection, [Request("getData", {"path": quota + name, "watch": False})])
-        maker = self.random.choice((self.create, self.create2, self.delete, self.set_data, self.multi))
+        maker = self.random.choice((self.create, self.create2, self.delete, self.set_data, self.multi_with_one_change))
         return Step(connection, [maker("/q")])
+
+    def multi_with_one_change(self, zone):
+        request = self.multi(zone)
+        ops = request.fields["ops"]
+        changes = [i for i, (op, _) in enumerate(ops) if op.startswith(("create", "delete", "setData"))]
+        ops[:] = [op for i, op in enumerate(ops) if i not in changes[1:]]
+        return request
 
     def step(self):
         connection = self.random.randrange(self.connections)

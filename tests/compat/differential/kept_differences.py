@@ -137,6 +137,8 @@ NOT_SENT = [
      "flags say (docs/protocol/client.md 9; found by this test)"),
     ("reads of a quota's usage after a server's restart", "what Java then tells is less than what is there (found by this "
      "test); Paddock's is what is there"),
+    ("a multi with several changes below a quota", "Java checks each against the applied usage; Paddock also counts the "
+     "earlier ones (docs/protocol/client.md 13): tests/unit/znode/proposed_quotas_test.cpp"),
     ("writes below a quota, setACL or closeSession pipelined with other writes", "Java looks at the applied tree "
      "there, so its own answer depends on timing (docs/protocol/client.md 13, docs/protocol/quorum.md 10.3)"),
 ]

@@ -37,12 +37,12 @@ class Driver:
         return [ACL(Permissions.ALL - number, ANYONE_ID_UNSAFE) for number in range(entries)] or CREATOR_ALL_ACL
 
     def create(self, path, size, flags, acl_entries, _):
-        self.zk.create(path, bytes(size), self.acl(acl_entries), ephemeral=bool(flags))
+        self.zk.create(path, bytes(size), self.acl(acl_entries), ephemeral=bool(flags & 1), sequence=bool(flags & 2))
 
     def multi(self, path, size, flags, acl_entries, count):
         transaction = self.zk.transaction()
         for number in range(count):
-            transaction.create(f"{path}{number}", bytes(size), self.acl(acl_entries), ephemeral=bool(flags))
+            transaction.create(f"{path}{number}", bytes(size), self.acl(acl_entries), ephemeral=bool(flags & 1), sequence=bool(flags & 2))
         for result in transaction.commit():
             if isinstance(result, Exception) and not isinstance(result, (exceptions.RolledBackError, exceptions.RuntimeInconsistency)):
                 raise result

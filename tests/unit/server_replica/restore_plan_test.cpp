@@ -8,6 +8,7 @@
 #include "protocol/jute/codec.h"
 #include "znode/quotas/quota.h"
 #include "znode/reserved.h"
+#include "znode/quotas/quota_registry.h"
 
 namespace paddock::replica {
 namespace {
@@ -241,7 +242,7 @@ TEST_CASE("quotas count what is there, once") {
       znode::QuotaText::parse(tree.data(tree.find("/zookeeper/quota/a/zookeeper_stats")).view());
   CHECK(stats.count == 3);
   CHECK(stats.bytes == 7);
-  CHECK(live.state().quota_prefix("/a/b") == "/a");
+  CHECK(live.state().quotas().prefix_of("/a/b") == "/a");
   CHECK(verdict_on(wanted.state(), live.state()) == RestorePlan::Verdict::same);
 }
 

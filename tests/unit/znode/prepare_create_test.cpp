@@ -1,4 +1,5 @@
 // What create requests become: kinds, names, the counters they leave.
+#include "protocol/client/sequence_end.h"
 #include "server_options.h"
 #include "service.h"
 #include "znode/writes/preparation.h"
@@ -118,6 +119,33 @@ TEST_CASE("the sequence stops at the largest counter, as the tree's does") {
   const auto answers = service.settle();
   CHECK(created_path(answers[0]) == "/q/n2147483647");
   CHECK(answers[1].err == ErrorCode::node_exists);
+}
+
+TEST_CASE("an ephemeral sequential node is refused at the end of the numbers, unless its name is marked") {
+  Service service;
+  const Caller caller = service.connect();
+  const std::string mark(client::kCzxidOrderMark);
+  const std::string directory = "/" + mark;  // only the last component counts
+  service.write(caller, create(directory));
+  const std::string first = directory + "/x";
+  const txn::CreateTxn jump{first, "", open_list(), false, INT32_MAX - 1};
+  service.zxid = service.zxid.next();
+  service.state.apply(txn::Txn{{0, 0, service.zxid.value, 0, 1}, jump, std::nullopt});
+  const auto propose = [&](const Request& asked) {
+    service.submit(caller, asked);
+    return service.proposed_error();
+  };
+  const std::string plain = directory + "/lock-";
+  CHECK(propose(multi({op_create(plain, 3), op_create(plain, 3)})) == ErrorCode::bad_arguments);
+  CHECK(propose(create(plain, "", 3)) == ErrorCode::ok);
+  CHECK(propose(create(plain, "", 3)) == ErrorCode::bad_arguments);
+  CHECK(propose(create(plain, "", 3, open_list(), OpCode::create2)) == ErrorCode::bad_arguments);
+  CHECK(propose(create(plain, "", 2)) == ErrorCode::ok);
+  CHECK(propose(create(plain, "", 3)) == ErrorCode::bad_arguments);  // not node_exists
+  CHECK(propose(create(plain, "", 1)) == ErrorCode::ok);
+  CHECK(propose(create(directory + "/a" + mark + "-lock-", "", 3)) == ErrorCode::ok);
+  service.settle();
+  CHECK(service.has(plain + "2147483646"));
 }
 
 TEST_CASE("a negative counter is printed with its sign inside ten columns") {

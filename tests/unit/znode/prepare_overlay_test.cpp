@@ -146,31 +146,6 @@ TEST_CASE("createSession changes no node, and its transaction carries the digest
   CHECK(service.last().digest->tree_digest == static_cast<int64_t>(digest));
 }
 
-TEST_CASE("an enforced quota is held against the applied usage, and growth against the pending data") {
-  Options options;
-  options.enforce_quota = true;
-  Service service(options);
-  const Caller caller = service.connect();
-  for (const Request& asked :
-       {create("/q", "12345"), create("/zookeeper/quota/q"),
-        create("/zookeeper/quota/q/zookeeper_limits", "count=2,bytes=-1=;byteHardLimit=10;countHardLimit=2"),
-        create("/zookeeper/quota/q/zookeeper_stats", "count=1,bytes=5")}) {
-    REQUIRE(service.write(caller, asked).err == ErrorCode::ok);
-  }
-  // Each alone fits the usage as it was applied.
-  service.submit(caller, create("/q/a"));
-  service.submit(caller, create("/q/b"));
-  CHECK(errors(service.settle()) == std::vector<ErrorCode>{ErrorCode::ok, ErrorCode::ok});
-  CHECK(service.write(caller, create("/q/c")).err == ErrorCode::quota_exceeded);
-  service.submit(caller, set_data("/q", "1234567890"));
-  service.submit(caller, set_data("/q", "123456789012345"));
-  service.submit(caller, set_data("/q", "1234567890123456"));
-  CHECK(errors(service.settle()) == std::vector<ErrorCode>{ErrorCode::ok, ErrorCode::ok, ErrorCode::ok});
-  CHECK(service.write(caller, set_data("/q", "123456789012345")).err == ErrorCode::quota_exceeded);
-  CHECK(service.write(caller, set_data("/q", "1")).err == ErrorCode::ok);
-  CHECK(service.write(caller, remove("/q/a")).err == ErrorCode::ok);
-}
-
 namespace {
 
 // /q with these limits, and nothing in it.

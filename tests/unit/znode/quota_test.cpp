@@ -4,6 +4,7 @@
 #include <string>
 
 #include "state_fixture.h"
+#include "znode/quotas/quota_registry.h"
 
 namespace paddock::znode::test {
 namespace {
@@ -96,11 +97,11 @@ TEST_CASE("the longest registered prefix keeps the usage") {
   world.create("/a/b");
   set_quota(world, "/a");
   set_quota(world, "/a/b");
-  CHECK(world.state.quota_prefix("/a/b/c") == "/a/b");
-  CHECK(world.state.quota_prefix("/a/bc") == "/a");
-  CHECK(world.state.quota_prefix("/a") == "/a");
-  CHECK(world.state.quota_prefix("/ab") == "");
-  CHECK(world.state.quota_prefix("/") == "");
+  CHECK(world.state.quotas().prefix_of("/a/b/c") == "/a/b");
+  CHECK(world.state.quotas().prefix_of("/a/bc") == "/a");
+  CHECK(world.state.quotas().prefix_of("/a") == "/a");
+  CHECK(world.state.quotas().prefix_of("/ab") == "");
+  CHECK(world.state.quotas().prefix_of("/") == "");
   world.create("/a/b/c", "1");
   CHECK(usage(world, "/a/b") == "count=2,bytes=1");
   CHECK(usage(world, "/a") == "count=2,bytes=0");
@@ -111,11 +112,11 @@ TEST_CASE("deleting the limits ends the quota, and the root never has one") {
   world.create("/a");
   set_quota(world, "/a");
   world.remove("/zookeeper/quota/a/zookeeper_limits");
-  CHECK(world.state.quota_prefix("/a") == "");
+  CHECK(world.state.quotas().prefix_of("/a") == "");
   world.create("/a/b");
   CHECK(usage(world, "/a") == "count=1,bytes=0");
   world.create("/zookeeper/quota/zookeeper_limits", "count=1,bytes=1");
-  CHECK(world.state.quota_prefix("/a") == "");
+  CHECK(world.state.quotas().prefix_of("/a") == "");
 }
 
 TEST_CASE("a quota without a stats node is kept and counts nothing") {
@@ -123,7 +124,7 @@ TEST_CASE("a quota without a stats node is kept and counts nothing") {
   world.create("/zookeeper/quota/a");
   world.create("/zookeeper/quota/a/zookeeper_limits");
   CHECK(world.create("/a") == ErrorCode::ok);
-  CHECK(world.state.quota_prefix("/a") == "/a");
+  CHECK(world.state.quotas().prefix_of("/a") == "/a");
 }
 
 TEST_CASE("loading finds the quotas and counts afresh; the mended nodes reach the next delta") {
@@ -132,7 +133,7 @@ TEST_CASE("loading finds the quotas and counts afresh; the mended nodes reach th
   set_quota(world, "/a");
   world.set_data("/zookeeper/quota/a/zookeeper_stats", "a client wrote this");
   reload(world);
-  CHECK(world.state.quota_prefix("/a/b") == "/a");
+  CHECK(world.state.quotas().prefix_of("/a/b") == "/a");
   CHECK(usage(world, "/a") == "count=1,bytes=3");
   world.state.record_changes(true);
   const Delta mended = world.state.take_delta();

@@ -83,6 +83,8 @@ class Service : public WatchSink {
 
   // The transaction of the last submit.
   const txn::Txn& last() const { return *last_; }
+  // Its error; for a multi, the first failure. Requires: it is outstanding.
+  ErrorCode proposed_error() const { return pending_.back().err; }
   // What went over a quota since the last call.
   std::vector<QuotaExcess> excesses() { return std::exchange(excesses_, {}); }
   size_t outstanding() const { return preparer.outstanding(); }

@@ -69,6 +69,11 @@ std::string_view create_advice(ErrorCode err, const TxnOp& operation) {
   if (has_ttl && (operation.create.ttl_ms < 1 || operation.create.ttl_ms > kMaxTtlMs)) {
     return "a TTL is between 1 and 1099511627775 ms";
   }
+  if (mode == CreateMode::ephemeral_sequential) {
+    return "the path may exceed the server's paddock.maxPathBytes or paddock.maxPathDepth; if `paddock "
+           "health` reports that the parent has no sequence numbers left, stop its clients, then delete it "
+           "and create it again";
+  }
   return "the path may exceed the server's paddock.maxPathBytes or paddock.maxPathDepth";
 }
 

@@ -1,5 +1,9 @@
 // setquota, listquota and delquota: limits of a subtree, kept in nodes below /zookeeper/quota.
+#include <fmt/ranges.h>
+
+#include "client/connect_string.h"
 #include "client/program/shell/commands/quota_text.h"
+#include "client/program/shell/ensemble/survey.h"
 #include "client/program/shell/output/text_forms.h"
 #include "client/program/shell/shell.h"
 #include "client/program/shell/trees/subtree.h"
@@ -121,6 +125,23 @@ Status take_limits(const Arguments& arguments, QuotaText& quota) {
   return ok_status();
 }
 
+struct QuotaEnforcement {
+  std::vector<std::string> disabled_on;  // the servers that report that they lack enforceQuota
+  bool is_confirmed = false;             // every server reports that it has the setting
+};
+
+// Only the leader's setting counts, but the next election can choose another server.
+QuotaEnforcement survey_enforcement(const ShellOptions& options) {
+  const auto given = parse_connect_string(options.servers);
+  if (!given) return {};
+  QuotaEnforcement found{{}, true};
+  for (const reports::ServerReport& report : survey_ensemble(given->hosts, options).reports) {
+    if (!report.enforces_quotas.value_or(true)) found.disabled_on.push_back(report.server);
+    if (!report.enforces_quotas.value_or(false)) found.is_confirmed = false;
+  }
+  return found;
+}
+
 ExitCode set_quota(Shell& shell, const Arguments& arguments) {
   const std::string& path = arguments.at(0);
   if (is_at_or_below(path, "/zookeeper") || path == "/")
@@ -133,12 +154,21 @@ ExitCode set_quota(Shell& shell, const Arguments& arguments) {
   QuotaText quota = QuotaText::parse(current.value.data);
   const Status taken = take_limits(arguments, quota);
   if (!taken) return shell.wrong_usage("setquota: " + taken.fault().message);
+  const ShellOptions& options = shell.options();
+  const bool is_hard = arguments.has("-N") || arguments.has("-B");
+  const QuotaEnforcement enforcement =
+      is_hard && !options.zkcli_paths ? survey_enforcement(options) : QuotaEnforcement();
+  if (!enforcement.disabled_on.empty()) {
+    return shell.fail(ExitCode::refused,
+                      fmt::format("The quota was not set, because {} would not enforce a hard limit; set "
+                                  "enforceQuota=true on every server, and restart them one at a time",
+                                  fmt::join(enforcement.disabled_on, ", ")));
+  }
   const ExitCode code = store(shell, path, quota, current.err == ErrorCode::ok);
   if (code == ExitCode::ok) warn_if_exceeded(shell, path, quota);
-  // No server reports the setting. Scripts keep zkCli's output.
-  const ShellOptions& options = shell.options();
+  // Scripts keep zkCli's output.
   const bool advises = options.interactive || (options.single_command && !options.zkcli_paths);
-  if (code == ExitCode::ok && advises && (arguments.has("-N") || arguments.has("-B")))
+  if (code == ExitCode::ok && advises && is_hard && !enforcement.is_confirmed)
     shell.complain(
         "A hard quota rejects writes only if the servers have enforceQuota=true, which the shell cannot "
         "check");
@@ -214,8 +244,7 @@ Family quota_commands() {
                .summary = "set a quota on a subtree",
                .flags = {{"-n", "COUNT", "soft limit of nodes: the server logs a warning above it"},
                          {"-b", "BYTES", "soft limit of data bytes"},
-                         {"-N", "COUNT",
-                          "hard limit of nodes: the server rejects writes above it if enforceQuota is set"},
+                         {"-N", "COUNT", "hard limit of nodes: writes above it fail; needs enforceQuota"},
                          {"-B", "BYTES", "hard limit of data bytes"}},
                .examples = {"setquota -n 1000 /app"},
                .least = 1,
