@@ -100,9 +100,9 @@ if(NOT PADDOCK_SANITIZE)
   set_tests_properties(asan_use_after_return PROPERTIES PASS_REGULAR_EXPRESSION "AddressSanitizer: stack-use-after-return")
 endif()
 
-# The commit of the previous release, 0.7.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
+# The commit of the previous release, 0.8.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
 # from it.
-set(PADDOCK_PREVIOUS_RELEASE e109c3ca)
+set(PADDOCK_PREVIOUS_RELEASE 134158a3)
 # The last release that keeps its data beside etcd's `member` directory, and knows no dead hosts of Consul.
 set(PADDOCK_RELEASE_0_3 db3e30b7)
 

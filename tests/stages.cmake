@@ -7,7 +7,7 @@ paddock_stage(quick
   kazoo differential differential_comparison libraries_c apache_keys documented_keys interop_together
   kill power_cut ensemble_killed rolling_restart rot_shortened single_threaded_mixed_load
   leader_priority_settings voter_links_hosts keeper_basics undelete undo_model
-  admin_access admin_commands admin_constant_metrics admin_metrics admin_port_list console_questions
+  admin_access admin_json_input admin_commands admin_constant_metrics admin_metrics admin_port_list console_questions
   etcd_basics etcd_port etcd_writers discovery_ports agent_basics
   recipes recipes_at_scale recipes_failover lock_handover facade facade_package facade_races
   python_api python_concurrency python_examples python_fixture python_processes
@@ -21,11 +21,11 @@ paddock_stage(long
   # Consensus on real servers
   ensemble_stopped ensemble_restarted reconfig_members stalled_leader histories_replaced partition default_failover
   waits running_recovery reused_data_restored reused_data_staging reused_data_trial follower_commit stale_names
-  reused_data_moved duplicate_ids growth server_ids
+  reused_data_moved duplicate_ids growth server_ids lone_member
   # Storage and memory
   backups stored_formats start_outcomes scrub_readers memory_faults diverged_replicas faults_disks slow_disk_reports
   long_tail mounts journal
-  memory_returns response_memory slow_senders watch_memory receive_buffers refusals_short run_as_root tree_import
+  memory_returns response_memory slow_senders watch_memory receive_buffers large_requests refusals_short run_as_root tree_import
   # Other programs as the reference
   apache_settings tls_trust tls_differential_short interop_session_timeouts interop_together_3.10.0 interop_fetch_3.10.0
   # Access control
