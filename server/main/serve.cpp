@@ -462,9 +462,10 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   recovery_watch.close();
   const bool starts_again = recovery_watch.accepted() || origin.starts_again();
   const zab::LogSummary log = replica.engine().status().log_summary();
-  // Without other voters, only a transaction is a promise.
+  // Without other voters, only a change of the tree is a promise. A probe's session is none.
+  const znode::State& state = replica.state();
   if (log.promises == zab::LogSummary::Promises::kept &&
-      (settings.store.ensemble || replica.engine().status().last_logged() != Zxid{}))
+      (settings.store.ensemble || state.tree().digest() != znode::State(state.options()).tree().digest()))
     origin.acknowledged_in = run.locations;
   if (starts_again) {
     // Signals act as during a start. Asio would leave their default actions, which process 1 does not have.

@@ -12,6 +12,7 @@
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/format_file.h"
 #include "server/store/directory/lineage_file.h"
+#include "server/store/directory/pair_file.h"
 #include "server/store/directory/place_file.h"
 #include "server/store/directory/quarantine.h"
 #include "server/store/directory/temporary_files.h"
@@ -267,8 +268,11 @@ class StoreOpener {
   // do not match, so the two are never paired.
   uint64_t unique_base_number() const {
     constexpr uint64_t kLeast = 1'000'000'000;
-    const uint64_t random = options_.wal.stamp != 0 ? options_.wal.stamp : std::random_device()();
-    return kLeast + random % kLeast;
+    return kLeast + random_number() % kLeast;
+  }
+
+  uint64_t random_number() const {
+    return options_.wal.stamp != 0 ? options_.wal.stamp : std::random_device()();
   }
 
   Status load_epochs() {
@@ -393,6 +397,7 @@ class StoreOpener {
     if (opened_.damaged) recovered.damage = survey_.damage;
 
     Status done = may_be_older ? note_copy(env_, store_.data) : ok_status();
+    if (done && !intent_.is_tool) done = pair_directories(env_, store_, random_number());
     if (done) done = remove_leftover(kRestoringFile);
     if (done && !was_quarantined) done = remove_leftover(kDamageFile);
     if (done && opened_.has_started_over)

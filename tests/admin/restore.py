@@ -284,21 +284,27 @@ class Restore(ServerCase):
         self.assertEqual(self.restore(self.port, gzip.compress(backup)).status, 200)
 
     def test_files_that_were_moved_away(self):
-        """As ZooKeeper's guide has it: the server says what to do instead, and goes on."""
+        """ZooKeeper's guide has them moved. The server says how to put them back, and loses nothing."""
         server = self.start()
         client = self.client(server)
         client.create("/a", b"1")
         backup = self.backup(self.port)
         client.set("/a", b"2")
         data = Path(server.settings["dataDir"])
-        data.rename(self.directory / "aside")
-        data.mkdir()
+        aside = self.directory / "aside"
+        (data / "paddock/FORMAT").rename(aside)
         answer = self.restore(self.port, backup)
         self.assertEqual(answer.status, 500)
         self.assertIn(f"put back the files that were in {data}", answer.json()["error"])
         client.set("/a", b"3")
-        data.rmdir()
-        (self.directory / "aside").rename(data)
+        aside.rename(data / "paddock/FORMAT")
+
+        (data / "paddock").rename(aside)
+        self.assertEqual(server.wait(60), 3)
+        self.assertIn(f"replace {data}/paddock with the directory that was moved", server.log_tail())
+        shutil.rmtree(data / "paddock")
+        aside.rename(data / "paddock")
+        self.assertEqual(self.client(server.start()).get("/a")[0], b"3")
         self.assertEqual(self.restore(self.port, backup).status, 200)
         server.kill()
         server.start()

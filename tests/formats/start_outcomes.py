@@ -23,7 +23,7 @@ SCRATCH = Path("/run/outcomes")  # in memory, because each start syncs a dozen t
 MEMBERS = "initLimit=10\nsyncLimit=5\n" + "".join(f"server.{n}=127.0.0.1:{2880 + n}:{3880 + n}\n" for n in (1, 2, 3))
 # The directory of the sample, whether it has a dataLogDir, and further settings.
 ROLES = {"standalone": ("standalone/1", False, ""),
-         "standalone with dataLogDir": ("ensemble/1", True, ""),
+         "standalone with dataLogDir": ("standalone/1", True, ""),
          "member": ("standalone/1", False, MEMBERS),
          "member with dataLogDir": ("ensemble/1", True, MEMBERS)}
 SMALL_FILES = ["FORMAT", "BASE", "epochs", "HISTORY", "PLACE", "ID", "DIRECTORY_ID", "LOCK", "SCRUB", "BACKUP"]
@@ -67,6 +67,11 @@ class Directories:
         shutil.copytree(sample / source, self.root)
         self.data = self.root / "data/paddock"
         self.log = self.root / "log/paddock" if has_log_dir else self.data
+        if not self.log.exists():  # as the server advises for a new dataLogDir
+            self.log.mkdir(parents=True)
+            for path in [*self.data.glob("wal*"), *self.data.glob("spare.log")]:
+                path.rename(self.log / path.name)
+            shutil.copy(self.data / "FORMAT", self.log)
         self.config = self.root / "zoo.cfg"
         self.config.write_text(f"dataDir={self.data.parent}\ndataLogDir={self.log.parent}\nclientPort=2181\npreAllocSize=1024\n"
                                f"admin.enableServer=false\nextendedTypesEnabled=true\npaddock.history.hours=1000000\n{settings}")

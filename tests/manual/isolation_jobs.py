@@ -46,7 +46,7 @@ class IsolationCase(KeysCase):
         self.assertIn("the ACL of /apps must admit you", self.shell(f"{AS_WEB} create /apps/web/a", code=NO_PERMISSION))
         entry = re.search(r"on `/apps`, such as `(.*?)`", Job.ISOLATE.page.read_text())[1]
         self.shell(f"paddock setAcl /apps {entry}; {AS_WEB} create /apps/web/a")
-        self.assertIn("ask an administrator", self.shell(f"{AS_WEB} setquota -N 1 /shop", code=NO_PERMISSION))
+        self.assertIn("ask an administrator", self.shell(f"{AS_WEB} setquota -n 1 /shop", code=NO_PERMISSION))
         self.assertIn("name a node below it", self.shell(f"{AS_WEB} history purge -r /web", code=NO_PERMISSION))
         self.shell(f"{AS_WEB} history purge -r /web/greeting")
 

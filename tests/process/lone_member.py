@@ -48,9 +48,9 @@ class Alone(HistoryCase):
         self.assert_all_hold(self.ensemble, {"first", "second"})
 
     def test_it_refuses_every_file_without_another_voter_and_rejoins_with_its_lines(self):
-        self.start([0, 7, 255])
+        self.start([0, 7, 254])
         self.member.kill()
-        for numbers, more in (((), {}), ((255,), {}), ((255,), {"standaloneEnabled": "false"}), ((), {"reconfigEnabled": "true"})):
+        for numbers, more in (((), {}), ((254,), {}), ((254,), {"standaloneEnabled": "false"}), ((), {"reconfigEnabled": "true"})):
             with self.subTest(numbers=numbers, **more):
                 self.configure(*numbers, **more)
                 self.expect_refusal("server.0, server.7")

@@ -245,6 +245,7 @@ class Standalone(MountCase):
 
     def test_an_unused_server_moves_to_an_empty_volume(self):
         server = self.make_server().start()
+        Session(server.address).call("closeSession")  # as a probe does
         self.mount(self.directory / "volume", self.data_of(server))
         self.await_restart(server)
         self.write(server, "first")
@@ -259,6 +260,36 @@ class Standalone(MountCase):
         self.assertEqual(server.start().wait(60), 3)
         self.unmount(self.data_of(server))
         self.assert_all_hold(ensemble.start(), {"first"})
+
+
+class TwoVolumes(MountCase):
+    """The servers have formed an empty ensemble before their volumes are mounted, one after the other."""
+
+    def check(self, count, first, second):
+        ensemble = self.start(count, has_log_dir=True)
+        ensemble.stop()
+        for server in ensemble:
+            for key in (first, second):
+                server.settings[key].rename(server.directory / key)
+        self.write(ensemble.start()[1], *(f"accidental-{number}" for number in range(5)))
+        for server in ensemble:
+            self.mount(server.directory / first, server.settings[first])
+            self.assertEqual(server.wait(60), 3)
+            self.assertIn("mount both volumes", server.log_tail())
+            self.assertEqual(server.start().wait(60), 3)
+        for server in ensemble:
+            self.mount(server.directory / second, server.settings[second])
+        self.assert_all_hold(ensemble.start(), {"first"})
+        self.assertFalse([server for server in ensemble if "event=damaged" in server.log_path.read_text()])
+
+    def test_a_standalone_server_replays_no_foreign_log_onto_its_data(self):
+        self.check(1, "dataDir", "dataLogDir")
+
+    def test_nor_its_log_onto_foreign_data(self):
+        self.check(1, "dataLogDir", "dataDir")
+
+    def test_members_keep_their_data_although_the_accidental_ensemble_has_a_leader(self):
+        self.check(3, "dataDir", "dataLogDir")
 
 
 class Sandbox(cases.ServerCase):

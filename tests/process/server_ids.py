@@ -101,6 +101,8 @@ class AnyIds(IdCase):
 class ReservedIds(IdCase):
     def test_they_are_refused_and_another_id_joins(self):
         self.create(ids=(1, 2, LARGEST))
+        for each in self.ensemble:
+            each.settings["extendedTypesEnabled"] = "false"
         member = self.ensemble[LARGEST]
         directory = self.directory / "reserved"
         directory.mkdir()

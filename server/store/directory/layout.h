@@ -52,6 +52,7 @@ inline constexpr StoreFile
     kPlaceFile{"PLACE", StoreFile::scrubbed | StoreFile::updated | StoreFile::optional},
     kServerIdFile{"ID", StoreFile::scrubbed | StoreFile::not_quarantined},
     kDirectoryIdFile{"DIRECTORY_ID"},
+    kPairFile{"PAIR", StoreFile::in_log_dir | StoreFile::not_quarantined},
     kDamageFile{"DAMAGE", StoreFile::state | StoreFile::rewritten | StoreFile::not_quarantined},
     kInitializedFile{"INITIALIZED", StoreFile::rewritten},
     kDataSeenFile{"DATA_SEEN", StoreFile::rewritten},
@@ -71,7 +72,7 @@ inline constexpr std::array kStoreFiles = {
     kLockFile, kFormatFile, kEpochsFile, kLineageFile, kBaseFile, kPlaceFile, kServerIdFile, kDamageFile,
     kInitializedFile, kRestoringFile, kImportingFile, kImportedFile, kExportedFile, kScrubFile, kBackupFile,
     kRecoveryRequestFile, kUnfinishedTreeFile, kChangeHistoryDirectory, kSpareSegmentFile, kMemberStampFile,
-    kDataSeenFile, kDirectoryIdFile};
+    kDataSeenFile, kDirectoryIdFile, kPairFile};
 // clang-format on
 
 // The operator creates it in dataDir or dataLogDir to declare a server new, as with Apache ZooKeeper.

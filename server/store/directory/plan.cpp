@@ -43,18 +43,13 @@ class StartPlanner {
     }
     if (!intent_.is_member && !intent_.is_tool && awaits_seen_data()) {
       return refuse(make_fault(
-          "this server holds no data, but has seen some in its ensemble or before a mount, so it does not "
-          "start standalone. Restore its server.N lines, unmount the volume that hides the data, or restore "
-          "a backup. To start empty, wipe its data directory, or delete {}",
-          kDataSeenFile.in(store_.data)));
+          "this server holds no data, but has seen some in its ensemble or before a mount or a move, so it "
+          "does not start standalone. Restore its server.N lines, unmount the volume that hides the data, "
+          "replace {} with the directory that was moved, or restore a backup. To start empty, wipe its data "
+          "directory, or delete {}",
+          store_.data, kDataSeenFile.in(store_.data)));
     }
-    if (!intent_.is_member && !intent_.is_tool && !survey_.other_voters.empty() && !survey_.is_copy) {
-      return refuse(make_fault(
-          "{} belongs to an ensemble with other voters (server.{}), but the configuration lists none. Alone, "
-          "this server could lack writes, and serve beside that ensemble. Restore the server.N lines. To "
-          "continue alone, stop the other servers for good, and run `paddock histories continue {}`",
-          store_.data, fmt::join(survey_.other_voters, ", server."), survey_.absolute_dirs.arguments()));
-    }
+    if (is_member_alone()) return refuse_member_alone();
     if (survey_.comparison) return plan_earlier_java_data(*survey_.comparison);
     if (intent_.is_member && survey_.has_only_sessions && !survey_.is_copy) return {Action::start_over};
     return {is_complete_ ? Action::open : Action::create};
@@ -66,6 +61,18 @@ class StartPlanner {
   bool awaits_seen_data() const {
     return survey_.data.has(kDataSeenFile) && !survey_.data.has(kImportedFile) &&
            survey_.current_epoch() == 0;
+  }
+
+  bool is_member_alone() const {
+    return !intent_.is_member && !intent_.is_tool && !survey_.other_voters.empty() && !survey_.is_copy;
+  }
+
+  StartPlan refuse_member_alone() const {
+    return refuse(make_fault(
+        "{} belongs to an ensemble with other voters (server.{}), but the configuration lists none. Alone, "
+        "this server could lack writes, and serve beside that ensemble. Restore the server.N lines. To "
+        "continue alone, stop the other servers for good, and run `paddock histories continue {}`",
+        store_.data, fmt::join(survey_.other_voters, ", server."), survey_.absolute_dirs.arguments()));
   }
 
   Status check_directories() const {
@@ -82,6 +89,14 @@ class StartPlanner {
     }
     if (!survey_.format) return survey_.format;
     if (survey_.data.has(kRestoringFile) && !is_complete_) return interrupted_restore();
+    // A member must not await a leader here: that may be one of the accidental ensemble.
+    if (survey_.is_mismatched && is_complete_ && survey_.log.has(kFormatFile)) {
+      return make_fault(
+          "{} and {} belong to different stores, as when the server has run before its volumes were mounted. "
+          "Check dataDir and dataLogDir, mount both volumes, and start again. If one of them is lost, reset "
+          "this server or restore a backup",
+          store_.data, store_.log);
+    }
     if (!java_.late_writes) return java_.late_writes;
     if (!is_complete_ || survey_.log.has(kFormatFile) || !survey_.data.has_log()) return ok_status();
     return make_fault(
@@ -95,7 +110,7 @@ class StartPlanner {
   std::optional<StartPlan> plan_import() const {
     const bool is_importing = survey_.data.has(kImportingFile);
     if (is_complete_ && !intent_.is_tool && java_.has_guard && (is_importing || java_.stale_copy))
-      return StartPlan{Action::discard_leftovers};
+      return is_member_alone() ? refuse_member_alone() : StartPlan{Action::discard_leftovers};
     if (is_complete_ && java_.can_finish_import) return StartPlan{Action::finish_import};
     if ((java_.has_data || !is_complete_) && !java_.placement) return refuse(java_.placement.fault());
     if (is_complete_) return std::nullopt;

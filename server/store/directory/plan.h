@@ -9,6 +9,7 @@
 //   no data, except in an etcd member's directory `member`    refuse               refuse
 //   an invalid or later FORMAT                                refuse               refuse
 //   RESTORING in an incomplete store                          refuse               refuse
+//   two complete directories of different stores              refuse               refuse
 //   writes of ZooKeeper after the import                      refuse               refuse
 //   the log in dataDir, and none in dataLogDir                refuse               refuse
 //   guard files beside IMPORTING or stale ZooKeeper files     discard_leftovers    discard_leftovers

@@ -8,6 +8,7 @@
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/format_file.h"
+#include "server/store/directory/pair_file.h"
 #include "server/store/directory/place_file.h"
 #include "server/store/java/java_guard.h"
 #include "server/store/java/java_import.h"
@@ -142,6 +143,7 @@ Result<Survey> survey_store(Env& env, const DataDirs& dirs, const StoreDirectori
     const auto inner = list_directory(env, etcd.store());
     if (inner && inner->has_data()) survey.etcd_member = etcd.member();
   }
+  survey.is_mismatched = read(are_of_different_stores(env, store));
   survey.is_copy = read(is_copy(env, store.data));
   survey.damage = read(read_file_if_exists(env, kDamageFile.in(store.data))).value_or("");
   survey.java = survey_java(env, survey, read);

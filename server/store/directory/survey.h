@@ -56,6 +56,7 @@ struct Survey {
   Result<std::optional<Epochs>> epochs = std::optional<Epochs>();
   bool has_segments = false;      // the log of `base` has at least one
   bool has_orphaned_log = false;  // dataDir has no data, but dataLogDir has a log that was used
+  bool is_mismatched = false;     // the directories belong to different stores (pair_file.h)
   std::string etcd_member;        // dataDir has no data, but this directory in it has
   bool is_copy = false;           // place_file.h
   std::string damage;             // the reason of a quarantine, until the server has recovered
