@@ -63,6 +63,7 @@ enum Trait : uint8_t {
   ROW(storage_repaired, kPlain)               \
   ROW(port_down, kPlain)                      \
   ROW(etcd_keys_exposed, kPlain)              \
+  ROW(no_session_secret, kPlain)              \
   ROW(replicas_differ, kPlain)                \
   ROW(state_repaired, kPlain)                 \
   ROW(older_epoch, kPlain)                    \

@@ -126,10 +126,6 @@ void check_ports(const ServerReport& report, const ServerFindings& out) {
             fmt::format("Its log gives the reason. Free the port, or correct {}.", port.setting));
   }
   check_duplicate_ids(ports, out);
-  if (ports.etcd_key_routes.local_backups) {
-    out.add(Condition::etcd_keys_exposed, Severity::info, "etcd keys open to local backups",
-            kLocalBackupsRisk, std::string(kLocalBackupsRemedy));
-  }
   if (ports.etcd_key_routes.peer_ports) {
     out.add(Condition::etcd_keys_exposed, Severity::info, "etcd keys open to the quorum port", kPeerPortsRisk,
             std::string(kPeerPortsRemedy));

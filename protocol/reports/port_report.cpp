@@ -16,7 +16,6 @@ namespace {
 // Tabs separate the fields of a line. A later version may append fields.
 constexpr std::string_view kPortLine = "Port: ";
 constexpr std::string_view kCertificateLine = "Certificate: ";
-constexpr std::string_view kLocalBackupsLine = "Etcd keys open to: local backups";
 constexpr std::string_view kPeerPortsLine = "Etcd keys open to: peer ports";
 constexpr std::string_view kDuplicateIdLine = "Duplicate server id: ";
 constexpr std::string_view kProbeLine = "Peer probe: ";
@@ -24,6 +23,7 @@ constexpr std::string_view kProcessLine = "Peer process: ";
 constexpr std::string_view kLoopbackLine = "Peer ports on loopback: ";
 constexpr std::string_view kRevocationsLine = "Revoked certificates: ";
 constexpr std::string_view kHiddenServicesLine = "Hidden services: ";
+constexpr std::string_view kNoSessionSecretLine = "Session passwords: computable";
 constexpr std::string_view kIsolationLine = "Isolation: ";
 constexpr std::string_view kPendingAddressLine = "Pending address: ";
 constexpr std::string_view kIgnoredInFilesLine = "Ignored in files: ";
@@ -99,6 +99,7 @@ void append_access_lines(const PortsReport& report, std::string& text) {
         kMaxSentenceBytes);
   }
   if (!report.hidden_services.empty()) append_fields(text, kHiddenServicesLine, {report.hidden_services});
+  if (report.lacks_session_secret) text.append(kNoSessionSecretLine).push_back('\n');
   if (const IsolationReport& own = report.isolation; own.is_in_use()) {
     append_fields(text, kIsolationLine,
                   {own.is_on ? "on" : "off", std::to_string(own.readers), own.readers_checksum,
@@ -113,6 +114,8 @@ void parse_access_line(std::string_view line, PortsReport& report) {
                                           parse_number(list[3]).value_or(0)};
   } else if (const auto path = fields_after(kHiddenServicesLine, line); !path.empty()) {
     report.hidden_services = path[0];
+  } else if (line == kNoSessionSecretLine) {
+    report.lacks_session_secret = true;
   } else if (const auto own = fields_after(kIsolationLine, line); own.size() >= 6) {
     report.isolation = {.is_on = own[0] == "on",
                         .readers = std::max<int64_t>(parse_number(own[1]).value_or(0), 0),
@@ -191,7 +194,6 @@ std::string ports_text(const PortsReport& report) {
     append_fields(text, kCertificateLine,
                   {certificate.store, certificate.subject, std::to_string(certificate.seconds_left)});
   }
-  if (report.etcd_key_routes.local_backups) text.append(kLocalBackupsLine).push_back('\n');
   if (report.etcd_key_routes.peer_ports) text.append(kPeerPortsLine).push_back('\n');
   append_peer_lines(report, text);
   append_access_lines(report, text);
@@ -209,7 +211,6 @@ PortsReport parse_ports(std::string_view text) {
       if (const auto seconds = parse_number(fields[2]))
         report.certificates.push_back({fields[0], fields[1], std::clamp(*seconds, -kLongest, kLongest)});
     }
-    if (line == kLocalBackupsLine) report.etcd_key_routes.local_backups = true;
     if (line == kPeerPortsLine) report.etcd_key_routes.peer_ports = true;
     parse_peer_line(line, report);
     parse_access_line(line, report);

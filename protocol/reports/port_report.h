@@ -39,15 +39,10 @@ struct CertificateReport {
 
 // The ways to etcd's keys that lack the protection of the etcd port.
 struct EtcdKeyRoutes {
-  bool local_backups = false;  // any user of the server's machine can take or restore a backup
-  bool peer_ports = false;     // anybody who reaches the quorum port can copy the data, as an observer
+  bool peer_ports = false;  // anybody who reaches the quorum port can copy the data, as an observer
 };
 
 // The log and the health findings describe them in the same words.
-inline constexpr std::string_view kLocalBackupsRisk =
-    "lets any user of its machine read and replace the protected etcd keys with a backup over loopback";
-inline constexpr std::string_view kLocalBackupsRemedy =
-    "Set paddock.etcd.localBackups=false to close this route. Backups then need the super user.";
 inline constexpr std::string_view kPeerPortsRisk =
     "lets anybody who reaches its quorum port copy the protected etcd keys";
 inline constexpr std::string_view kPeerPortsRemedy =
@@ -151,6 +146,7 @@ struct PortsReport {
   IgnoredMembers ignored{};
   std::vector<DuplicateIdReport> duplicate_ids{};
   IsolationReport isolation{};
+  bool lacks_session_secret = false;  // clients authenticate, but session passwords can be computed
 };
 
 // Selects PortsReport::certificates from all that a server has loaded, the most urgent first.

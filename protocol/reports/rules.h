@@ -95,7 +95,7 @@ ComparisonRule compare_revocations;
 ServerRule check_isolation_weaknesses;
 ComparisonRule check_isolation;
 // setting_findings.cpp
-ComparisonRule check_max_buffer, compare_shared_settings;
+ComparisonRule check_max_buffer, check_session_secret, compare_shared_settings;
 // majority_findings.cpp
 ComparisonRule compare_with_majority;
 

@@ -151,6 +151,16 @@ void check_max_buffer(const ServerReport& report, const Reports& reports, const 
       fmt::format("Start all servers of both kinds with -Djute.maxbuffer={}, or remove the setting.", bytes));
 }
 
+// Apache ZooKeeper could not resume a session with a secret password. Isolation has a warning of its own.
+void check_session_secret(const ServerReport& report, const Reports& reports, const ServerFindings& out) {
+  if (!report.ports.lacks_session_secret || report.ports.isolation.is_in_use() ||
+      std::ranges::any_of(reports, runs_apache))
+    return;
+  out.add(Condition::no_session_secret, Severity::info, "no session secret",
+          "authenticates its clients, but any of them can compute a session's password and end that session",
+          "Set sessionSecretFile, without the line `zookeeper`; see docs/security.md#session-passwords.");
+}
+
 void compare_shared_settings(const ServerReport& report, const std::vector<ServerReport>& all,
                              const ServerFindings& out) {
   if (!report.settings) return;

@@ -244,6 +244,10 @@ int status_without_service(std::string_view name, const http::Request& request, 
   return request.target.parameter("confirm") == "true" && view.server().restoring ? 200 : 503;
 }
 
+bool lists_paths(std::string_view name) {
+  return name == "dump" || name == "watches" || name == "watches_by_path";
+}
+
 http::Response command_index(const std::string& url) {
   std::string text;
   for (const HttpCommand& command : kCommands)
@@ -318,10 +322,23 @@ http::AnswerMaker HttpCommands::refuse(const http::Request& request) const {
   }
   if (command->needs_server && !is_running(command->name))
     return failed(name, kNotRunning, status_without_service(command->name, request, view_));
+  if (lists_paths(command->name)) return refuse_listing(command->name, request);
   if (!command->needs_login) return nullptr;
   if (auto refused = refuse_caller(command->name, request)) return refused;
   const std::string fault = command->fault_in == nullptr ? "" : command->fault_in(request.body);
   return fault.empty() ? nullptr : failed(command->name, fault, 400);
+}
+
+// Redaction would have to look up each of millions of paths, on the thread that serves the clients.
+http::AnswerMaker HttpCommands::refuse_listing(std::string_view name, const http::Request& request) const {
+  const Caller caller = caller_of(view_, request);
+  if (view_.permits(caller, Permission::see_sessions) || view_.permits(caller, Permission::see_everything))
+    return nullptr;
+  return failed(name,
+                "Not authorized: this command lists paths, and the client port would not let you read every "
+                "node. Log in as the super user, or as a user with all permissions on /, or send the request "
+                "from the server's own machine",
+                403);
 }
 
 http::AnswerMaker HttpCommands::refuse_caller(std::string_view name, const http::Request& request) const {
@@ -332,10 +349,11 @@ http::AnswerMaker HttpCommands::refuse_caller(std::string_view name, const http:
     return failed(name, "Auth info is missing for the command", 401, challenge);
   if (!view_.authenticate(request.authorization, request.address))
     return failed(name, "Not authenticated", 401, challenge);
-  const Caller caller = caller_of(view_, request);
+  Caller caller = caller_of(view_, request);
   if (!view_.permits(caller, Permission::operate)) return failed(name, "Not authorized", 403);
   const bool restores = is_restore_command(name);
   if (name != "snapshot" && name != "backup_done" && !restores) return nullptr;
+  caller.is_local = request.is_privileged && request.is_privileged();
   if (view_.permits(caller, restores ? Permission::restore : Permission::see_everything)) {
     if (view_.permits(caller, Permission::bypass_etcd_auth)) return nullptr;
     return failed(
@@ -349,7 +367,8 @@ http::AnswerMaker HttpCommands::refuse_caller(std::string_view name, const http:
       name,
       fmt::format("Not authorized: the client port would not let you {} every node. Log in as the super "
                   "user, or as a user with all permissions on /, or send the request from the server's own "
-                  "machine. paddock.admin.trustRootAcl=true restores Apache ZooKeeper's rule",
+                  "machine as root or the server's user. paddock.admin.trustRootAcl=true restores Apache "
+                  "ZooKeeper's rule",
                   restores ? "change" : "read"),
       403);
 }

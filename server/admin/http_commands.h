@@ -2,6 +2,7 @@
 // codes, and what stands around a command's own keys.
 //
 // Commands that change the server, and `snapshot`, require a login. Diagnostics take one if it is given.
+// Those that list paths without redaction are refused if the caller may not see all of them.
 //
 // Owner: the admin service. Threads: the replica's thread, except for what take() returns.
 #pragma once
@@ -45,6 +46,7 @@ class HttpCommands {
  private:
   std::string_view name_in(const http::Request& request) const;
   bool is_running(std::string_view name) const;
+  http::AnswerMaker refuse_listing(std::string_view name, const http::Request& request) const;
   http::AnswerMaker refuse_caller(std::string_view name, const http::Request& request) const;
 
   const std::string url_;

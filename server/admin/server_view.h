@@ -28,8 +28,10 @@ struct Caller {
   std::string address;
   // Scheme and id of everything that it has authenticated as, beginning with its address.
   std::vector<std::pair<std::string, std::string>> identities = {};
-  std::string user = {};         // "digest:alice"; empty: anonymous
-  bool is_local = false;         // it runs on this machine, and no proxy has forwarded its request
+  std::string user = {};  // "digest:alice"; empty: anonymous
+  // It runs on this machine, and no proxy has forwarded its request. For a command that reads or replaces
+  // data, it also runs as root or as the server's user.
+  bool is_local = false;
   bool is_trusted_peer = false;  // another server, which has checked the permissions of its own caller
 };
 

@@ -53,7 +53,7 @@ void EtcdAdminRequests::take_import(const replica::AdminRequest& request, const 
                           {ImportReply::denied,
                            "Not authorized: the client port would not let you change every node, or "
                            "the etcd port is protected. Log in with --digest as the super user, or "
-                           "run the command on the server's own machine"});
+                           "run the command on the server's own machine, as root or the server's user"});
   }
   if (const auto bytes = imports_.take(request)) execute_import(request.ticket, *bytes, caller);
 }
@@ -111,7 +111,7 @@ std::string_view EtcdAdminRequests::undo_denial(const admin::Caller& caller) con
       !server_.permits(caller, admin::Permission::see_everything) ||
       !server_.permits(caller, admin::Permission::restore)) {
     return "Not authorized: restoring etcd's keys needs the permissions of a backup and a restore. Log in "
-           "with --digest as the super user";
+           "with --digest as the super user, or see docs/security.md#backups-and-the-admin-port";
   }
   const AdminSettings& admin = parts_.settings.admin;
   const bool could_use_backups = caller.is_local && admin.commands && admin.snapshots && admin.restores;
@@ -120,7 +120,8 @@ std::string_view EtcdAdminRequests::undo_denial(const admin::Caller& caller) con
   if (is_super || could_use_backups || !are_etcd_keys_protected(parts_.settings, parts_.replica.state()))
     return {};
   return "Not authorized: etcd's keys are protected by users or client certificates. Log in with --digest as "
-         "the super user, or run the command on a server whose admin port allows backups and restores";
+         "the super user, or run the command as root or the server's user on a server whose admin port "
+         "allows backups and restores";
 }
 
 void EtcdAdminRequests::take_undo(const replica::AdminRequest& request, const admin::Caller& caller) {

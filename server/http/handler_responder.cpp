@@ -15,6 +15,7 @@
 #include "server/http/page_guard.h"
 #include "server/http/target.h"
 #include "server/net/peer_text.h"
+#include "server/net/socket_owner.h"
 
 namespace paddock::http {
 namespace {
@@ -46,6 +47,7 @@ class HandlerResponder final : public Responder {
     const auto remote = stream.socket().remote_endpoint(gone);
     if (!gone) address_ = net::address_text(remote.address());
     from_loopback_ = !gone && over_loopback_ && net::unmapped(remote.address()).is_loopback();
+    ends_ = {local, remote};
   }
 
   // With HTTP/2 the limit on connections would not limit the requests.
@@ -81,6 +83,7 @@ class HandlerResponder final : public Responder {
 
   std::multimap<std::string, std::string, std::less<>> fields_;
   std::string address_;
+  net::SocketEnds ends_;
   bool over_loopback_ = false;
   bool from_loopback_ = false;  // both ends have loopback addresses
 };
@@ -384,6 +387,7 @@ Request HandlerResponder::make_request() const {
   });
   request.is_local = from_loopback_ && !is_forwarded &&
                      (request.host.empty() || (is_this_machine && !is_remote_address(request.host)));
+  if (request.is_local) request.is_privileged = [ends = ends_] { return net::is_peer_privileged(ends); };
   return request;
 }
 

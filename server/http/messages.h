@@ -63,6 +63,8 @@ struct Request {
   // It came over the loopback under a foreign name, as after DNS rebinding. A sidecar proxy looks the same.
   bool is_rebound = false;
   bool is_local = false;  // a program on this machine sent it, and no proxy has forwarded it
+  // Whether root or the server's user holds the client's socket now. Any thread. Null unless `is_local`.
+  std::function<bool()> is_privileged = {};
   // For a long poll: lifts the deadline for the reply. `abandoned`, if set, is called if the client closes
   // the connection before the reply. Both run on the server's thread. Call it only from within the handler.
   std::function<void(std::function<void()> abandoned)> hold = {};

@@ -20,9 +20,11 @@ struct AdminService::Impl {
     if (request.ticket.query != 0) return reply(admin::report_for_peer(server, request.parameters));
     if (zookeeper::find_server_command(request.command) == nullptr)
       return reply(admin::refusal_of("this server does not know the command " + request.command));
-    const admin::Caller caller = caller_of(request.who);
-    if (const auto added = hooks.commands.find(request.command); added != hooks.commands.end())
+    admin::Caller caller = caller_of(request.who);
+    if (const auto added = hooks.commands.find(request.command); added != hooks.commands.end()) {
+      caller.is_local = caller.is_local && parts.clients.is_privileged(ConnectionId{request.ticket.client});
       return added->second(request, caller);
+    }
     const auto target = admin::target_of(request.parameters);
     if (target && request.command == "sessions")
       return reply(admin::report_sessions(server, *target, caller, ConnectionId{request.ticket.client}));

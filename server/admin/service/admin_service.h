@@ -29,7 +29,8 @@ struct AdminHooks {
   const ServerParts& parts;
   const admin::ServerView& view;
   SnapshotRestore& restore;
-  // Each takes one command's requests from the client port, and replies through ServerParts::reply().
+  // Each takes one command's requests from the client port, and replies through ServerParts::reply(). They
+  // read or replace data, so only root and the server's user are local callers.
   std::map<std::string_view, std::function<void(const replica::AdminRequest&, const admin::Caller&)>>
       commands = {};
   std::function<http::AnswerMaker(const http::Request&)> etcd_view = {};  // answers /console/etcd

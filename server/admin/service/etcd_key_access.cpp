@@ -60,15 +60,10 @@ reports::EtcdKeyRoutes open_etcd_key_routes(const Settings& settings, const znod
   const bool has_users = etcd::is_auth_enabled(state);
   // An assumption is enough to refuse a caller, but not to warn an operator.
   if (!settings.etcd.port && !has_users && !has_member_with_tls(state)) return {};
-  const AdminSettings& admin = settings.admin;
-  const bool has_backups = admin.commands && (admin.snapshots || admin.restores) &&
-                           !admin_port_requires_quorum_certificate(settings);
   const auto is_open_to_peers = [](const Port& port) {
     return port.name == "quorum" && !port.is_authenticated();
   };
-  return {.local_backups =
-              has_backups && settings.etcd.allows_local_backups && !(has_users && state.options().skip_acl),
-          .peer_ports = std::ranges::any_of(ports_of(settings), is_open_to_peers)};
+  return {.peer_ports = std::ranges::any_of(ports_of(settings), is_open_to_peers)};
 }
 
 }  // namespace paddock

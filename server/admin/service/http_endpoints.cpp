@@ -158,8 +158,10 @@ void HttpEndpoints::route(http::Request request, http::Reply reply, bool is_admi
 
 void HttpEndpoints::execute(const http::Request& request, const http::Reply& reply, bool is_admin_port) {
   const std::string command(is_admin_port ? commands_.command_in(request) : "");
-  if (command == "watches" || command == "watches_by_path")
+  if (command == "watches" || command == "watches_by_path") {
+    if (auto refused = commands_.refuse(request)) return reply(refused);
     return gather_watches(request, reply, std::make_shared<zookeeper::WatchList>(), 0);
+  }
   const bool is_for_all = admin::needs_all_servers(command, request.target);
   const bool restores = admin::is_restore_command(command);
   if (command != "snapshot" && command != "backup_done" && !restores && !is_for_all)

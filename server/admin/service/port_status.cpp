@@ -29,6 +29,14 @@ bool are_services_hidden(const discovery::DiscoveryOptions& options, const znode
                                                   client::kPermRead, znode::kNobody, state.options());
 }
 
+bool authenticates_clients(const Settings& settings) {
+  const zookeeper::AccessOptions& access = settings.zookeeper.access;
+  const std::optional<net::TlsOptions>& tls = settings.clients.tls;
+  const bool takes_certificates = tls && tls->peer_certificate != net::TlsOptions::PeerCertificate::ignored;
+  return !settings.znode.super_digest.empty() || access.sasl || !access.required_schemes.empty() ||
+         takes_certificates;
+}
+
 bool is_root_open(const znode::State& state) {
   znode::Options options = state.options();
   options.skip_acl = false;  // that is a finding of its own
@@ -112,6 +120,8 @@ reports::PortsReport PortStatus::report() const {
   }
   if (are_services_hidden(parts_.settings.discovery, parts_.replica.state()))
     report.hidden_services = parts_.settings.discovery.base_path;
+  report.lacks_session_secret =
+      authenticates_clients(parts_.settings) && !parts_.settings.zookeeper.passwords->are_secret();
   report.isolation = isolation_report(parts_.settings);
   // A server that does not serve may have an empty or outdated tree.
   report.isolation.has_open_root = parts_.replica.serving() && is_root_open(parts_.replica.state());
@@ -166,15 +176,11 @@ void PortStatus::tick(Now now) {
   next_check_ = now.monotonic.plus_ms(1000);
   log_address_changes();
   const reports::EtcdKeyRoutes routes = open_etcd_key_routes(parts_.settings, parts_.replica.state());
-  const auto warn = [](const char* route, std::string_view reason, std::string_view advice) {
-    logging::warn("etcd_keys_exposed", {{"route", logging::word(route)},
-                                        {"reason", fmt::format("this server {}", reason)},
-                                        {"advice", advice}});
-  };
-  if (routes.local_backups && !std::exchange(logged_.local_backups, true))
-    warn("local_backups", reports::kLocalBackupsRisk, reports::kLocalBackupsRemedy);
-  if (routes.peer_ports && !std::exchange(logged_.peer_ports, true))
-    warn("peer_ports", reports::kPeerPortsRisk, reports::kPeerPortsRemedy);
+  if (routes.peer_ports && !std::exchange(logged_.peer_ports, true)) {
+    logging::warn("etcd_keys_exposed", {{"route", logging::word("peer_ports")},
+                                        {"reason", fmt::format("this server {}", reports::kPeerPortsRisk)},
+                                        {"advice", reports::kPeerPortsRemedy}});
+  }
 }
 
 }  // namespace paddock

@@ -211,6 +211,8 @@ void ClientServer::Impl::admit(tcp::socket socket, Connection::Language language
   ++peers.connections;
   auto connection =
       std::make_shared<Connection>(id, std::move(address), endpoint_text(peer), peers.share, language, *this);
+  if (unmapped(peer.address()).is_loopback())
+    connection->note_loopback({socket.local_endpoint(error), peer});
   connections_.emplace(id, connection);
   sessionless_->add(id);
   handler_.on_connect(id, connection->address());
@@ -615,6 +617,11 @@ std::vector<ConnectionInfo> ClientServer::connections() const {
   for (const auto& [id, connection] : impl_->connections_) list.push_back(connection->info());
   std::sort(list.begin(), list.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
   return list;
+}
+
+bool ClientServer::is_privileged(ConnectionId connection) const {
+  const auto found = impl_->connections_.find(connection);
+  return found != impl_->connections_.end() && found->second->is_privileged();
 }
 
 std::optional<int64_t> ClientServer::first_certificate_expiry() const {

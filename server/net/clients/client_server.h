@@ -219,6 +219,8 @@ class ClientServer {
   // Looks again at connections whose handler throttled them, or awaited a service. Cheap if there are none.
   void resume_throttled();
   std::vector<ConnectionInfo> connections() const;
+  // Whether it comes over loopback from root or the server's user (socket_owner.h). False if it is unknown.
+  bool is_privileged(ConnectionId connection) const;
   // The earliest ClientCertificate::expires_ms of the connections that have a session.
   std::optional<int64_t> first_certificate_expiry() const;
   size_t size() const;

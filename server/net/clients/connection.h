@@ -28,6 +28,7 @@
 #include "server/net/clients/output_budget.h"
 #include "server/net/clients/work_shares.h"
 #include "server/net/receive_buffer.h"
+#include "server/net/socket_owner.h"
 #include "server/net/tls/tls_accept.h"
 #include "server/net/wires/socket_wire.h"
 #include "server/net/wires/wire_channel.h"
@@ -98,6 +99,9 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
              Language language, ConnectionOwner& owner);
 
   void start(DetachedStream stream);
+  // An I/O thread may own the socket later, so its ends are kept here.
+  void note_loopback(const SocketEnds& ends) { loopback_ends_ = std::make_unique<const SocketEnds>(ends); }
+  bool is_privileged() const { return loopback_ends_ && is_peer_privileged(*loopback_ends_); }
   // See ClientServer::send().
   void send(std::string&& bytes, bool close, int32_t valid_ms = 0, SharedParts&& shared = {});
   // From now on output_bytes() also counts the few kilobytes that are on their way to an I/O thread.
@@ -258,6 +262,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   size_t event_bytes_ = 0;  // sent since all output was last taken
   const std::string address_;
   const std::string remote_;
+  std::unique_ptr<const SocketEnds> loopback_ends_;
   std::unique_ptr<HandshakeHandle> handshake_;  // while negotiating
   std::shared_ptr<const reports::ClientCertificate> certificate_;
 };
