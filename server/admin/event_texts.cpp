@@ -69,6 +69,7 @@ constexpr auto kPhrases = std::to_array<Phrase>({
     {"storage_repair_failed", "disk", "The repair of the {part} has failed and will be repeated: {reason}"},
     {"storage_repaired", "disk", "Corruption was repaired ({part}); {advice}"},
     {"unexpected_ensemble", "client", "Rejected {address}: it expects the ensemble {name}"},
+    {"wrong_super_password", "client", "{address} has sent a wrong password for the super user: {advice}"},
 });
 
 std::string text_of(const logging::Event& event, std::string_view name) {

@@ -343,9 +343,8 @@ std::optional<admin::Caller> LocalServer::authenticate(const std::string& author
     const auto added = znode::authenticate({0, scheme, words[1]}, who, parts_.replica.state().options());
     if (!added || !admit_login(*added, address)) return std::nullopt;
     // As on the client port, an earlier super password must not match the ACLs that were set with it.
-    const bool has_failed = parts_.settings.zookeeper.limits.auth_failures > 0 &&
-                            znode::is_wrong_super_user(*added, parts_.replica.state().options());
-    if (!has_failed) who.insert(who.end(), added->begin(), added->end());
+    if (!znode::is_wrong_super_user(*added, parts_.replica.state().options()))
+      who.insert(who.end(), added->begin(), added->end());
   }
   return caller_of(who);
 }
@@ -356,7 +355,11 @@ bool LocalServer::admit_login(const znode::Identities& proved, const std::string
   if (!auth_failures_.may_try(address, time)) return false;
   if (znode::is_wrong_super_user(proved, parts_.replica.state().options())) {
     const std::string login = address + ' ' + proved.back().id;
-    if (std::exchange(last_wrong_login_, login) != login) auth_failures_.failed(address, time);
+    if (std::exchange(last_wrong_login_, login) != login) {
+      auth_failures_.failed(address, time);
+      const std::string user(znode::display_user(proved.back()));
+      wrong_logins_.tell(zookeeper::Remark(zookeeper::WrongSuperPassword{user, address}), time);
+    }
   }
   return true;
 }

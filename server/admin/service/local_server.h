@@ -11,6 +11,7 @@
 #include "server/admin/server_view.h"
 #include "server/admin/service/last_backup.h"
 #include "server/admin/service/port_status.h"
+#include "server/admin/service/remark_log.h"
 #include "server/admin/service/scrub_service.h"
 #include "server/admin/service/server_parts.h"
 #include "server/admin/service/snapshot_restore.h"
@@ -93,6 +94,7 @@ class LocalServer final : public admin::ServerView {
   // Counts failed super user logins on the admin port. A request counts once, however often it is checked.
   mutable insight::AuthFailures auth_failures_{0};
   mutable std::string last_wrong_login_;
+  mutable RemarkLog wrong_logins_;
   int64_t words_received_ = 0;
   ConnectionId word_connection_;  // whose word is being answered
   // The network's counters at the last srst.

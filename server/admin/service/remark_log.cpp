@@ -130,6 +130,18 @@ void RemarkLog::take(const zookeeper::LossyDigest& digest, Instant now) {
        {"times", times}});
 }
 
+void RemarkLog::take(const zookeeper::WrongSuperPassword& login, Instant now) {
+  const int64_t times = wrong_super_passwords_.happened(now, kRefusalsIntervalMs);
+  if (times == 0) return;
+  logging::warn("wrong_super_password",
+                {{"user", std::string_view(login.user).substr(0, kMaxNameBytes)},
+                 {"advice",
+                  "the login grants no identity; use the current password, or give superDigest a name that no "
+                  "application uses"},
+                 {"address", logging::word(login.address)},
+                 {"times", times}});
+}
+
 void RemarkLog::take(const zookeeper::LimitReached& reached, Instant now) {
   const int64_t times = limits_[reached.key].happened(now, kLimitsIntervalMs);
   if (times == 0) return;

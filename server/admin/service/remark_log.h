@@ -1,7 +1,7 @@
 // RemarkLog: the replica's remarks in the log, however many there are: each kind of excess of each quota once
 // a minute, strangers once a second, and how often it happened meanwhile.
 //
-// Owner: Host.
+// Owner: Host. LocalServer has another one for the logins on the admin port.
 #pragma once
 
 #include <array>
@@ -39,6 +39,7 @@ class RemarkLog {
   void take(const zookeeper::LargeAnswer& answer, Instant now);
   void take(const zookeeper::SaslFailure& failure, Instant now);
   void take(const zookeeper::LossyDigest& digest, Instant now);
+  void take(const zookeeper::WrongSuperPassword& login, Instant now);
   void take(const zookeeper::LimitReached& reached, Instant now);
   void take(const zookeeper::ClientRefused& refused, Instant now);
   void take(const zookeeper::SessionExpired& expired, Instant now);
@@ -55,6 +56,7 @@ class RemarkLog {
   Repeated large_answers_;
   Repeated sasl_failures_;
   Repeated lossy_digests_;
+  Repeated wrong_super_passwords_;
   Repeated expired_;
   Repeated unreadable_members_;
   std::array<Repeated, zookeeper::ClientRefused::kWays> refusals_;

@@ -39,6 +39,12 @@ struct LossyDigest {
   std::string address;
 };
 
+// A login has the super user's name and another password, and got no identity.
+struct WrongSuperPassword {
+  std::string user;
+  std::string address;
+};
+
 struct SaslFailure {
   std::string reason;
   std::string address;
@@ -109,6 +115,6 @@ struct KeeperWritesUnavailable {
 
 using Remark = std::variant<UnknownEnsemble, LargeAnswer, SaslFailure, LimitReached, ClientRefused,
                             SessionExpired, MaintenanceStep, ReadsByTransactions, FailoverClosed,
-                            CutOffClosed, KeeperWritesUnavailable, LossyDigest>;
+                            CutOffClosed, KeeperWritesUnavailable, LossyDigest, WrongSuperPassword>;
 
 }  // namespace paddock::zookeeper

@@ -76,11 +76,13 @@ bool Authentication::add_auth(ClientConnection& connection, Xid xid, std::string
     parts_.refusals.refuse(*exceeded, connection, {xid, client::OpCode::auth, now}, body, now);
     return true;
   }
-  const bool has_failed =
-      parts_.options.limits.auth_failures > 0 && znode::is_wrong_super_user(*proved, parts_.state.options());
+  const bool has_failed = znode::is_wrong_super_user(*proved, parts_.state.options());
   // The administrator's profile has a new password before the servers do, and must keep working meanwhile.
-  if (has_failed && !has_first_super_certificate(connection, parts_.state.options()))
+  if (has_failed && !has_first_super_certificate(connection, parts_.state.options())) {
     failures_.failed(connection.address(), now);
+    parts_.remarks.add(
+        WrongSuperPassword{std::string(znode::display_user(proved->back())), connection.address()});
+  }
   if (packet->scheme == "digest") check_lossy_digest(connection, *packet, now);
   // `auth` has copied an earlier password's digest into ACLs, so that password must not match them.
   if (!has_failed) connection.add_identities(*proved);
