@@ -50,6 +50,10 @@ Result<std::optional<net::PeerSecurityOptions>> security_of(const config::Config
   }
   options.checks_names = !options.tls.trusts_anyone && config.flag("ssl.quorum.hostnameVerification");
   options.checks_callers = options.checks_names && config.flag("ssl.quorum.clientHostnameVerification");
+  // A server must have the data before a reconfiguration can add it. Without a trust store, the system's CAs
+  // would admit anybody.
+  options.admits_unlisted =
+      (config.reconfig_enabled || config.has_member_changes()) && !options.tls.trusted.location.empty();
   options.handshake_timeout_ms = *handshake_ms;
   return Found(std::move(options));
 }

@@ -75,6 +75,7 @@ Peers::Peers(boost::asio::io_context& io, const PeerSettings& settings, zab::Eng
       links_(io, guarded(settings.learners, security_, logins_), *this),
       monitor_(io, guarded(settings.election, security_, logins_), settings.shares_port,
                settings.init_limit_ms, mesh_, engine),
+      self_(settings.election.self),
       election_address_(settings.election.own),
       quorum_address_(settings.learners.own),
       shares_port_(settings.shares_port),
@@ -197,6 +198,7 @@ void Peers::update_members() {
   if (!security_) return;
   // A recovering or unverified server comes under a second id, and shows the same certificate.
   auto members = peers;
+  peers[self_] = election_address_;
   for (const auto& [id, addresses] : peers) {
     members[zab::recovering_id(id)] = addresses;
     if (zab::has_unverified_id(id)) members[zab::unverified_id(id)] = addresses;

@@ -117,6 +117,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   net::ElectionMesh mesh_;
   net::LearnerLinks links_;
   LinkMonitor monitor_;
+  const ServerId self_;
   std::vector<net::PeerAddress> election_address_;
   std::vector<net::PeerAddress> quorum_address_;
   const bool shares_port_;

@@ -319,11 +319,11 @@ void LearnerLinks::Impl::await_introduction(LinkId link) {
 
 // --- LearnerLinkOwner
 
-// If the packet has no readable server id, accept it here; the engine numbers or refuses the learner.
+// The engine numbers a learner that sends no id.
 Status LearnerLinks::Impl::verify_claim(const quorum::QuorumPacket& packet, Stream& stream) {
   const auto info = jute::decoded<quorum::LearnerInfo>(packet.data.view());
-  if (!info) return ok_status();
-  return options_.security->verify_caller(ServerId{info->server_id}, PeerProof::of(stream));
+  const auto claimed = info ? std::optional(ServerId{info->server_id}) : std::nullopt;
+  return options_.security->verify_learner(claimed, PeerProof::of(stream));
 }
 
 void LearnerLinks::Impl::link_packet(LinkId link, const quorum::QuorumPacket& packet) {

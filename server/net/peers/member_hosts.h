@@ -29,6 +29,7 @@ class MemberHosts {
   void set(std::map<ServerId, std::vector<PeerAddress>> members);
   // Null: nobody configured it.
   const std::vector<PeerAddress>* find(ServerId server) const;
+  const std::map<ServerId, std::vector<PeerAddress>>& all() const { return members_; }
   // One of the server's hosts stands for that address.
   bool have(ServerId server, const boost::asio::ip::address& address) const;
   // The server's names may stand for others by now.

@@ -58,18 +58,33 @@ Status PeerSecurity::verify_dialled(const std::vector<PeerAddress>& addresses, c
                     hosts_of(addresses));
 }
 
+bool PeerSecurity::is_certificate_of(ServerId server, const PeerProof& proof) {
+  if (names_one_of(*members_->find(server), proof, options_)) return true;
+  if (!names_own_address(proof, options_)) return false;
+  if (members_->have(server, proof.address)) return true;
+  members_->look_up(server);
+  return false;
+}
+
 Status PeerSecurity::verify_caller(ServerId claimed, const PeerProof& proof) {
   const auto* const hosts = members_->find(claimed);
   if (!options_.checks_callers || !proof.certificate || hosts == nullptr) return ok_status();
-  if (names_one_of(*hosts, proof, options_)) return ok_status();
-  if (names_own_address(proof, options_)) {
-    if (members_->have(claimed, proof.address)) return ok_status();
-    members_->look_up(claimed);
-  }
+  if (is_certificate_of(claimed, proof)) return ok_status();
   return make_fault(
       "it claims to be server {}, but presented {}, which is not for {}; see "
       "ssl.quorum.clientHostnameVerification",
       claimed.value, proof.text(), hosts_of(*hosts));
+}
+
+Status PeerSecurity::verify_learner(std::optional<ServerId> claimed, const PeerProof& proof) {
+  if (claimed && members_->find(*claimed) != nullptr) return verify_caller(*claimed, proof);
+  if (!options_.checks_callers || !proof.certificate || options_.admits_unlisted) return ok_status();
+  const auto is_its_certificate = [&](const auto& member) { return is_certificate_of(member.first, proof); };
+  if (std::ranges::any_of(members_->all(), is_its_certificate)) return ok_status();
+  return make_fault(
+      "an unlisted server presented {}, which is for no member's host; to admit it, add its server.N line "
+      "to zoo.cfg on all servers, and restart them",
+      proof.text());
 }
 
 }  // namespace paddock::net

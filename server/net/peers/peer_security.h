@@ -6,13 +6,15 @@
 // Invariants
 // 1. A server is whom it says it is only if its certificate names one of the hosts that the configuration
 //    gives to that id, or the address that it speaks from and that one of those hosts stands for.
-// 2. Names are looked up for configured hosts alone, never for an address (CVE-2026-24281).
+// 2. A learner that is not configured needs the certificate of a server that is, unless `admits_unlisted`.
+// 3. Names are looked up for configured hosts alone, never for an address (CVE-2026-24281).
 #pragma once
 
 #include <boost/asio/io_context.hpp>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -35,6 +37,7 @@ struct PeerSecurityOptions {
   bool checks_callers = true;           // ssl.quorum.clientHostnameVerification: of whoever dials it
   int64_t handshake_timeout_ms = 5000;  // ssl.quorum.handshakeDetectionTimeoutMillis
   bool accepts_go_names = false;        // paddock.peerCertificateRules=etcd: see PeerProof::names_as_go()
+  bool admits_unlisted = false;         // any trusted certificate may copy the data
 };
 
 class PeerSecurity {
@@ -69,8 +72,13 @@ class PeerSecurity {
   // Of whoever dialled us, and says that it is this server. Whom nobody configured has no name to compare
   // with; who shows no certificate was asked for none (ssl.quorum.clientAuth).
   Status verify_caller(ServerId claimed, const PeerProof& proof);
+  // The same for a learner, which gets all data. It may have sent no id.
+  Status verify_learner(std::optional<ServerId> claimed, const PeerProof& proof);
 
  private:
+  // Requires: `server` is configured.
+  bool is_certificate_of(ServerId server, const PeerProof& proof);
+
   const PeerSecurityOptions options_;
   const std::shared_ptr<TlsContexts> contexts_;
   const std::shared_ptr<MemberHosts> members_;

@@ -107,6 +107,26 @@ TEST_CASE("PeerSecurity: who is not configured, or was asked for no certificate,
   CHECK(Called({{"zk1.example.com", 1}}, false).fault(proof(peer_keys().here)) == "");
 }
 
+TEST_CASE("PeerSecurity: a learner without a line needs the certificate of a member") {
+  const auto claimed = GENERATE(std::optional(ServerId{8}), std::optional<ServerId>());
+  const Called called({{"zk1.example.com", 1}});
+  CHECK(called.security->verify_learner(claimed, proof(peer_keys().elsewhere)).ok());
+  const Status refused = called.security->verify_learner(claimed, proof(peer_keys().here));
+  REQUIRE(!refused);
+  CHECK_THAT(refused.fault().message, Catch::Contains("CN=here") && Catch::Contains("add its server.N line"));
+  CHECK(Called({{"zk1.example.com", 1}}, false).security->verify_learner(claimed, proof(peer_keys().here)).ok());
+}
+
+TEST_CASE("PeerSecurity: where unlisted learners are admitted, a member's id still needs its certificate") {
+  Loop loop;
+  auto options = shows(peer_keys().here);
+  options.admits_unlisted = true;
+  const auto security = secured(loop, options);
+  security->set_members({{kCaller, {{"zk1.example.com", 1}}}});
+  CHECK(security->verify_learner(ServerId{8}, proof(peer_keys().here)).ok());
+  CHECK_FALSE(security->verify_learner(kCaller, proof(peer_keys().here)).ok());
+}
+
 TEST_CASE("PeerSecurity: a key that cannot be read is refused by the setting and the file") {
   Loop loop;
   auto options = shows(peer_keys().here);

@@ -100,6 +100,17 @@ TEST_CASE("TLS: a learner may be only a server whose host its certificate names"
                                              "CN=here (from 127.0.0.1), which is not for zk3.example.com"));
 }
 
+TEST_CASE("TLS: a learner with the certificate of no member is refused, under any id or without one") {
+  LearnersWorld world(peer_keys().here, peer_keys().here);
+  world.security->set_members({{ServerId{3}, {{"zk3.example.com", 1}}}});
+  world.until_linked();
+  world.say(GENERATE(introduction(PacketType::observer_info, 9), introduction(PacketType::follower_info, -1),
+                     packet(PacketType::observer_info, 0, "")));
+  world.until([&] { return world.leader->log.ends_with("down learner1;"); });
+  CHECK(world.leader->packets.empty());
+  CHECK_THAT(world.leader->remarks, Contains("an unlisted server presented the certificate of CN=here"));
+}
+
 TEST_CASE("TLS: a learner that does not trust its leader leaves, and is told so only after a rest") {
   const auto began = std::chrono::steady_clock::now();
   const bool forged = GENERATE(false, true);
