@@ -46,6 +46,16 @@ Permissions Viewer::without_acl() const {
   return evaluate({client::Acl{0, {"world", "anyone"}}});
 }
 
+bool Viewer::may_read_deleted(std::string_view acl, Nearest nearest) const {
+  if (nearest == Nearest::readable) return true;
+  auto list = jute::decoded<znode::AclView>(acl);
+  if (!list || list->items.empty()) return without_acl().may_read;
+  for (client::Acl& entry : list->items) {
+    if (entry.id.scheme == "world") entry.perms = 0;
+  }
+  return evaluate(*list).may_read;
+}
+
 const znode::AclView& AnswerStorage::acl(const std::string& encoded, bool is_whole) {
   const auto [place, is_new] = acls_.try_emplace(encoded);
   Acl& acl = place->second;
@@ -72,7 +82,7 @@ void NodeCursor::step_back(const Record& record, const Viewer& viewer, size_t da
                             (is_same_node && int64_t{node->stat.aversion} - before->stat.aversion <= 1);
   later_changes = is_same_node ? later_changes + 1 : 0;
   creations = std::max(creations, before->stat.cversion);
-  if (!is_same_node) permissions = {};
+  if (!is_same_node) permissions = {.may_read = viewer.may_read_deleted(before->acl, nearest)};
   if (!is_same_node || node->acl != before->acl) permissions.restrict_to(viewer.permissions(before->acl));
   if (!saw_all_acls) permissions.restrict_to(viewer.without_acl());
   node = copy_of(*before, data_bytes);

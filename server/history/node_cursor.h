@@ -3,6 +3,9 @@
 // Invariant: a client may read an earlier version only if every ACL from then until now, or until the node
 // was deleted, grants it READ. A node that was deleted and created again is a different node. If an ACL may
 // have been missed in a gap, only a superuser may read the versions before that gap.
+//
+// Nobody can change the ACL of a deleted node. So if its last ACL admits a client only as `world`, the client
+// also needs READ on the nearest live node at or above its path.
 #pragma once
 
 #include <deque>
@@ -39,6 +42,8 @@ class Viewer {
   Permissions permissions(std::string_view acl) const;
   // The permissions that the client has regardless of the ACL.
   Permissions without_acl() const;
+  // Whether it may read a deleted node that had this ACL last.
+  bool may_read_deleted(std::string_view acl, Nearest nearest) const;
   const znode::Options& options() const { return options_; }
 
  private:
@@ -69,6 +74,7 @@ class AnswerStorage {
 struct NodeCursor {
   std::optional<NodeCopy> node;  // none: absent
   Permissions permissions;       // by the ACL of this version and all later ones
+  Nearest nearest = Nearest::unreadable;
   // False: a gap hides the state. `node` is then its first known state after the gap.
   bool is_known = true;
   int32_t later_changes = 0;

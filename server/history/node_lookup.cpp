@@ -126,6 +126,7 @@ class VersionFinder : public PathVisitor {
         cursors_(live.paths.size()),
         searches_(live.paths.size()) {
     for (size_t i = 0; i < searches_.size(); ++i) {
+      cursors_[i].nearest = live_.nearest[i];
       const auto& present = live_.nodes[i];
       if (point >= live.now || (present && is_unchanged_since(present->stat, point))) take_present(i);
     }
@@ -151,7 +152,7 @@ class VersionFinder : public PathVisitor {
       // The live node has the same ACL version, so no ACL was set in between.
       if (present->stat.aversion == image->stat.aversion) take_present(path);
     } else if (record.parent) {
-      search.stage = after_deletion();
+      note_deletion(path);
     }
   }
 
@@ -171,10 +172,16 @@ class VersionFinder : public PathVisitor {
     Stage stage = Stage::searching;
     bool is_after_gap = false;  // a gap lies between the last image and the next one
     int32_t aversion = 0;       // of the last image
+    bool may_read_if_deleted = true;  // by the ACL of the last image
   };
 
   bool is_over_limit() const { return total_data_ > options_.max_total_data; }
-  Stage after_deletion() const { return options_.counts_creations ? Stage::deleted : Stage::done; }
+
+  void note_deletion(size_t path) {
+    Search& search = searches_[path];
+    search.stage = options_.counts_creations ? Stage::deleted : Stage::done;
+    cursors_[path].permissions.restrict_to({.may_read = search.may_read_if_deleted});
+  }
 
   void take_present(size_t path) {
     const auto& present = live_.nodes[path];
@@ -192,6 +199,7 @@ class VersionFinder : public PathVisitor {
     cursor.is_known = !search.is_after_gap || (node && is_unchanged_since(node->stat, point_));
     search = {node ? Stage::following : Stage::done, false, node ? node->stat.aversion : 0};
     if (!node) return;
+    search.may_read_if_deleted = viewer_.may_read_deleted(node->acl, cursor.nearest);
     cursor.permissions = viewer_.permissions(node->acl);
     cursor.creations = node->stat.cversion;
     if (node->data) total_data_ += node->data->size();
@@ -209,11 +217,9 @@ class VersionFinder : public PathVisitor {
     if (std::exchange(search.is_after_gap, false) &&
         (!is_same_node || int64_t{stat->aversion} - search.aversion > 1))
       cursor.permissions.restrict_to(viewer_.without_acl());
-    if (!is_same_node) {
-      search.stage = after_deletion();
-      return;
-    }
+    if (!is_same_node) return note_deletion(path);
     search.aversion = stat->aversion;
+    search.may_read_if_deleted = viewer_.may_read_deleted(acl, cursor.nearest);
     if (acl != cursor.node->acl) cursor.permissions.restrict_to(viewer_.permissions(acl));
     const int64_t versions = int64_t{stat->version} - own.version + stat->aversion - own.aversion;
     cursor.later_changes =

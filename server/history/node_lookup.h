@@ -20,10 +20,11 @@ namespace paddock::history {
 struct LiveNodes {
   std::span<const std::string> paths;
   std::span<const std::optional<NodeCopy>> nodes;
+  std::span<const Nearest> nearest;
   Zxid now;
 
   LiveNodes part(size_t first, size_t count) const {
-    return {paths.subspan(first, count), nodes.subspan(first, count), now};
+    return {paths.subspan(first, count), nodes.subspan(first, count), nearest.subspan(first, count), now};
   }
 };
 

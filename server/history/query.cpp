@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/history/image.h"
+#include "znode/acls/acl.h"
 
 namespace paddock::history {
 namespace {
@@ -26,6 +27,17 @@ std::vector<std::string> present_children(const znode::State& state, std::string
   return names;
 }
 
+// It descends, so that the depth of the tree bounds its cost, however long the path is.
+znode::NodeIndex nearest_ancestor(const znode::Tree& tree, std::string_view path) {
+  znode::NodeIndex nearest = znode::kRoot;
+  for (size_t end = path.find('/', 1); end != std::string_view::npos; end = path.find('/', end + 1)) {
+    const znode::NodeIndex node = tree.find(path.substr(0, end));
+    if (node == znode::kNoNode) break;
+    nearest = node;
+  }
+  return nearest;
+}
+
 }  // namespace
 
 NodeCopy copy_of(const Image& image, size_t data_bytes) {
@@ -35,10 +47,17 @@ NodeCopy copy_of(const Image& image, size_t data_bytes) {
   return copy;
 }
 
-std::optional<NodeCopy> present_node(const znode::State& state, std::string_view path, size_t data_bytes) {
-  const znode::NodeIndex node = state.tree().find(path);
-  if (node == znode::kNoNode || znode::is_reserved_path(path)) return std::nullopt;
-  return copy_of(image_of(state, node), data_bytes);
+size_t add_present_node(Query& query, const znode::State& state) {
+  const znode::Tree& tree = state.tree();
+  const std::string& path = query.paths.at(query.present.size());
+  const znode::NodeIndex node = znode::is_reserved_path(path) ? znode::kNoNode : tree.find(path);
+  const znode::NodeIndex nearest = node != znode::kNoNode ? node : nearest_ancestor(tree, path);
+  const bool may_read =
+      znode::allows(state.acls().list(tree.acl(nearest)), client::kPermRead, *query.who, state.options());
+  query.nearest.push_back(may_read ? Nearest::readable : Nearest::unreadable);
+  std::optional<NodeCopy>& copy = query.present.emplace_back();
+  if (node != znode::kNoNode) copy = copy_of(image_of(state, node), query.data_bytes);
+  return copy && copy->data ? copy->data->size() : 0;
 }
 
 void add_present_children(Query& query, const znode::State& state) {
@@ -52,6 +71,7 @@ void add_present_children(Query& query, const znode::State& state) {
     if (i > 0 && names > kMostPresentNames) {
       query.paths.resize(i);
       query.present.resize(i);
+      query.nearest.resize(i);
       return;
     }
     query.children.push_back(present_children(state, query.paths[i], {}));
@@ -62,8 +82,7 @@ void add_present_nodes(Query& query, const znode::State& state) {
   size_t bytes = 0;
   for (size_t i = 0; i < query.paths.size(); ++i) {
     if (bytes > kMostPresentData && shrink_window(query, i) && i >= query.paths.size()) return;
-    query.present.push_back(present_node(state, query.paths[i], query.data_bytes));
-    if (const auto& node = query.present.back(); node && node->data) bytes += node->data->size();
+    bytes += add_present_node(query, state);
   }
 }
 
@@ -84,6 +103,7 @@ bool shrink_window(Query& query, size_t count) {
   first.erase(end, first.end());
   query.paths.resize(first.size());
   if (query.present.size() > first.size()) query.present.resize(first.size());
+  query.nearest.resize(query.present.size());
   return true;
 }
 

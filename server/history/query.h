@@ -29,10 +29,11 @@ struct NodeCopy {
   bool is_purged = false;
 };
 
-// Both copy at most `data_bytes` of the data.
+// Copies at most `data_bytes` of the data.
 NodeCopy copy_of(const Image& image, size_t data_bytes);
-// Returns nothing if the node does not exist.
-std::optional<NodeCopy> present_node(const znode::State& state, std::string_view path, size_t data_bytes);
+
+// Whether a query's client may read the nearest live node at or above a path.
+enum class Nearest : uint8_t { readable, unreadable };
 
 // The transactions that one answer reports changes from. It contains no gap.
 struct Window {
@@ -63,6 +64,7 @@ struct Query {
   Zxid now;                                        // the last applied transaction
   std::vector<std::string> paths;                  // at least one
   std::vector<std::optional<NodeCopy>> present;    // for each path
+  std::vector<Nearest> nearest;                    // for each path
   std::vector<std::vector<std::string>> children;  // for each path, if the task lists children
   std::shared_ptr<const Batch> open_batch;         // of the recorder
   std::optional<ClockStep> pending_step;           // of the recorder
@@ -70,6 +72,10 @@ struct Query {
   std::optional<Window> window;
   std::string root;  // the path of the request
 };
+
+// Appends to Query::present and Query::nearest for the first path that lacks them. Returns the bytes of data
+// that it has copied.
+size_t add_present_node(Query& query, const znode::State& state);
 
 // Copies the names of the children that the task needs. A `families` query keeps only as many paths as can be
 // copied in a few milliseconds, but always the first.

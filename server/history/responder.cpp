@@ -107,7 +107,9 @@ class Responder {
     return ok_status();
   }
 
-  static LiveNodes live_nodes(const Query& query) { return {query.paths, query.present, query.now}; }
+  static LiveNodes live_nodes(const Query& query) {
+    return {query.paths, query.present, query.nearest, query.now};
+  }
 
   // --- Point-in-time reads
 

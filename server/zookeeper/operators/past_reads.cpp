@@ -56,7 +56,6 @@ void PastReads::ask(ClientConnection& connection, const Asked& asked, std::strin
   // A purge rewrites files, so all records must get there first.
   if (query.task == PastTask::purge) recorder_->cut();
   query.connection = connection.id;
-  query.who = std::make_shared<const znode::Identities>(who);
   query.hides_authors = !may_see_authors(connection.id, who, now);
   clients_.defer(connection, asked);
   submit(std::move(query));
@@ -88,6 +87,7 @@ ErrorCode PastReads::parse(const client::PastRequest& request, const znode::Iden
                            history::Query& query) const {
   if (!is_well_formed(request)) return ErrorCode::bad_arguments;
   query.task = static_cast<PastTask>(request.task);
+  query.who = std::make_shared<const znode::Identities>(who);
   query.at.value = request.at_zxid;
   query.at_ms = request.at_ms;
   query.after = request.after.str();
@@ -107,8 +107,7 @@ ErrorCode PastReads::parse(const client::PastRequest& request, const znode::Iden
     }
     query.paths.emplace_back(path);
     if (query.task == PastTask::onward || query.task == PastTask::subtree) break;
-    query.present.push_back(history::present_node(state_, path, query.data_bytes));
-    if (const auto& node = query.present.back(); node && node->data) bytes += node->data->size();
+    bytes += history::add_present_node(query, state_);
   }
   history::add_present_children(query, state_);
   return ErrorCode::ok;

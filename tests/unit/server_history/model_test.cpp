@@ -133,11 +133,16 @@ class ModelRun {
     note_transaction(false);
   }
 
+  bool is_nearest_open(std::string path) const {
+    while (!live().contains(path)) path.resize(path.rfind('/'));
+    return live().at(path).is_open;
+  }
+
   bool stayed_open(const std::string& path, Zxid from) const {
     const int64_t czxid = world_.past.at(from).at(path).stat.czxid;
     for (auto state = world_.past.find(from); state != world_.past.end(); ++state) {
       const auto node = state->second.find(path);
-      if (node == state->second.end() || node->second.stat.czxid != czxid) break;
+      if (node == state->second.end() || node->second.stat.czxid != czxid) return is_nearest_open(path);
       if (!node->second.is_open) return false;
     }
     return true;

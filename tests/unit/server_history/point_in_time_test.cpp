@@ -175,6 +175,43 @@ TEST_CASE("the children of a node are told to who may read it since then") {
   }
 }
 
+TEST_CASE("an open node that was deleted is protected by the nearest live node at or above its path") {
+  World world;
+  for (const char* path : {"/a", "/a/b"}) world.create(path, "");
+  const Zxid at = world.create("/a/b/c", "secret");
+  world.remove("/a/b/c");
+  CHECK(world.ask(PastTask::nodes, "/a/b/c", at, user("eve")).value() == "secret");
+  SECTION("its parent") {
+    world.set_acl("/a/b", only("ann"));
+  }
+  SECTION("an ancestor") {
+    world.remove("/a/b");
+    world.set_acl("/a", only("ann"));
+  }
+  SECTION("its successor") {
+    world.create("/a/b/c", "", only("ann"));
+  }
+  CHECK(world.ask(PastTask::nodes, "/a/b/c", at, user("eve")).value() == "(hidden)");
+  for (const PastTask task : {PastTask::changes, PastTask::subtree, PastTask::onward}) {
+    const Zxid from = task == PastTask::onward ? Zxid{1} : Zxid{};
+    CHECK(world.ask(task, "/a/b/c", from, user("eve")).bytes->find("secret") == std::string::npos);
+    CHECK(world.ask(task, "/a/b/c", from, user("ann")).bytes->find("secret") != std::string::npos);
+  }
+  const Told stream = world.ask(PastTask::onward, "/a/b/c", at, user("eve"));
+  REQUIRE(stream.answer.changes.size() == 1);
+  CHECK(stream.answer.changes.items[0].after.presence == static_cast<int32_t>(Presence::absent));
+}
+
+TEST_CASE("a client that the last ACL of a deleted node names reads it below an unreadable parent") {
+  World world;
+  world.create("/apps", "", only("admin"));
+  const Zxid at = world.create("/apps/ann", "first");
+  world.set_acl("/apps/ann", only("ann"));
+  world.remove("/apps/ann");
+  CHECK(world.ask(PastTask::nodes, "/apps/ann", at).value() == "first");
+  CHECK(world.ask(PastTask::changes, "/apps/ann", {}).answer.changes.size() == 3);
+}
+
 TEST_CASE("the right to list one node tells no child of another node in the same question") {
   World world;
   for (const char* path : {"/open", "/open/a", "/closed"}) world.create(path, "");

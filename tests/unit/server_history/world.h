@@ -205,8 +205,9 @@ class World {
     query.data_bytes = task == PastTask::onward ? SIZE_MAX : 1000;
     query.paths = std::move(paths);
     if (task != PastTask::onward && task != PastTask::subtree) {
-      for (const std::string& path : query.paths)
-        query.present.push_back(present_node(*state, path, SIZE_MAX));
+      const size_t listed_bytes = std::exchange(query.data_bytes, SIZE_MAX);
+      while (query.present.size() < query.paths.size()) add_present_node(query, *state);
+      query.data_bytes = listed_bytes;
     }
     add_present_children(query, *state);
     stamp(query);
