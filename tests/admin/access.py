@@ -12,11 +12,15 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.admin import AdminCase
 from harness.http import ask
-from kazoo.security import make_acl, make_digest_acl
+from harness.users import as_another_user
+from health import paddock, rows
+from kazoo.exceptions import NoAuthError
+from kazoo.security import make_acl, make_digest_acl, make_digest_acl_credential
 
 # A forwarding header makes a request count as remote.
 REMOTE = {"X-Forwarded-For": "192.0.2.7"}
 ANONYMOUS = {"Authorization": "ip"}
+SUPER_DIGEST = "zookeeper.DigestAuthenticationProvider.superDigest"
 SECRET_PATH = "/vault/key-of-ann"
 # xid, the opcode for the change history, and a PastRequest for the changes of one path
 CHANGES_OF_PUBLIC = struct.pack(">iiiqqii7siqi", 1, 2002, 2, 0, 0, 1, 7, b"/public", 0, 0, 0)
@@ -62,6 +66,86 @@ class Access(AdminCase):
         self.assertEqual(ask(self.port, "/commands/restore", "POST", b"", ANONYMOUS | REMOTE).status, 403)
         self.assertEqual(ask(self.port, "/commands/restore", "POST", file.text, ANONYMOUS).status, 200)
         server.wait_logged(r'event=restore_requested address=127\.0\.0\.1 user="anonymous"')
+
+    def test_another_local_user_needs_a_login_once_a_node_is_protected(self):
+        server = self.start({"admin.rateLimiterIntervalInMS": 0, "paddock.seccomp": "true"})
+        client = self.client(server)
+        file = self.snapshot(ANONYMOUS).text
+        with as_another_user(self):
+            self.assertEqual(self.snapshot(ANONYMOUS).status, 200)
+        client.create("/vault", b"gold", acl=[make_digest_acl("ann", "pw", all=True)])
+        with as_another_user(self):
+            refused = self.snapshot(ANONYMOUS)
+            self.assertEqual(refused.status, 403)
+            self.assertIn(b"as root or the server's user", refused.text)
+            for command in ("restore", "restore_znodes", "restore_etcd", "backup_done"):
+                self.assertEqual(ask(self.port, f"/commands/{command}", "POST", b"", ANONYMOUS).status, 403)
+            self.assertEqual(ask(self.port, "/commands/dump").status, 200)
+            self.assertIn(b"gold", self.snapshot({"Authorization": "digest super:test"}).text)
+        self.assertIn(b"gold", self.snapshot(ANONYMOUS).text)
+        self.assertEqual(ask(self.port, "/commands/restore", "POST", file, ANONYMOUS).status, 200)
+
+    def test_the_old_password_of_the_super_user_opens_none_of_its_nodes(self):
+        server = self.start({"admin.rateLimiterIntervalInMS": 0})
+        def restart(user, password):
+            server.terminate()
+            server.defines[SUPER_DIGEST] = make_digest_acl_credential(user, password)
+            server.start()
+        def read(login):
+            client = self.client(server)
+            client.add_auth("digest", login)
+            try:
+                return client.get("/vault")[0]
+            finally:
+                client.stop()
+        owner = self.client(server)
+        owner.add_auth("digest", "super:test")
+        owner.create("/vault", b"gold", acl=[make_acl("auth", "", all=True)])
+        owner.stop()
+        old = {"Authorization": "digest super:test"} | REMOTE
+        restart("super", "new")
+        self.assertEqual(self.snapshot(old).status, 403)
+        server.wait_logged('event=wrong_super_password user="super" .* address=127.0.0.1')
+        self.assertRaises(NoAuthError, read, "super:test")
+        self.wait_for("the client port's event", lambda: server.log_path.read_text().count("event=wrong_super_password") == 2)
+        self.assertEqual(read("super:new"), b"gold")
+        restart("operator", "new")
+        self.assertEqual(read("super:test"), b"gold")
+        self.assertEqual(self.snapshot(old).status, 200)
+
+    def test_lists_of_paths_need_the_right_to_read_every_node(self):
+        commands = ("dump", "watches", "wchc", "watches_by_path", "wchp")
+        client = self.client(self.start())
+        for command in commands:
+            self.assertEqual(ask(self.port, f"/commands/{command}", headers=REMOTE).status, 200)
+        client.add_auth("digest", "ann:pw")
+        client.create("/vault", acl=[make_digest_acl("ann", "pw", all=True)])
+        client.create(SECRET_PATH, ephemeral=True)
+        client.get(SECRET_PATH, watch=lambda event: None)
+        for command in commands:
+            refused = ask(self.port, f"/commands/{command}", headers=REMOTE)
+            self.assertEqual(refused.status, 403)
+            self.assertIn("Log in as the super user", refused.text)
+            for headers in ({}, {"Authorization": "digest super:test"} | REMOTE):
+                self.assertIn(SECRET_PATH, ask(self.port, f"/commands/{command}", headers=headers).text)
+
+    def test_health_mentions_a_missing_session_secret_only_if_clients_authenticate(self):
+        server = self.start()
+        def severities():
+            return [each["severity"] for each in rows(server.port)[0]["findings"] if each["what"] == "no_session_secret"]
+        self.assertEqual(severities(), ["info"])
+        self.assertIn("Set sessionSecretFile", paddock("-s", f"127.0.0.1:{server.port}", "health", "--verbose").stderr)
+        secret = self.directory / "secret"
+        secret.write_text("s" * 32 + "\n")
+        secret.chmod(0o600)
+        server.terminate()
+        server.settings["sessionSecretFile"] = secret
+        server.start()
+        self.assertEqual(severities(), [])
+        server.terminate()
+        del server.settings["sessionSecretFile"], server.defines[SUPER_DIGEST]
+        server.start()
+        self.assertEqual(severities(), [])
 
     def test_a_login_that_the_client_port_requires_is_required_for_a_snapshot(self):
         self.start({"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"})

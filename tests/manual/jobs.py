@@ -286,6 +286,7 @@ class PlainEnsemble(JobCase):
         for name in FIRST:
             self.shell(f"scp zoo.cfg root@{name}:/etc/paddock/; ssh root@{name} chown -R paddock: /etc/paddock")
         self.replay(Job.ROLLING_RESTART.blocks()[0].replace("2281", "2181"))
+        self.intended_findings = {"no_session_secret"}
         self.hosts.boot("zk6")
         self.replay(add)
         self.observers = 1

@@ -49,6 +49,7 @@ class RunningEnsemble(JobCase):
         self.start_writer(tls=("servers-ca.pem", "admin.pem"))
         self.assertEqual(self.replay(remaining), "")
         self.replay(refuse)
+        self.intended_findings = {"no_session_secret"}
         self.assertIn("CONNECTED", self.check_writer())
         for name in FIRST:
             report = self.hosts[name].run("paddockd --check /etc/paddock/zoo.cfg", user="paddock")

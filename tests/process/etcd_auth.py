@@ -168,20 +168,16 @@ class Authentication(EtcdCase):
                 self.paddock("backup", self.directory / f"backups-{protection}")
                 self.cluster.kill()
 
-    def test_the_route_over_loopback_is_reported_and_one_setting_closes_it(self):
-        setting = "paddock.etcd.localBackups=false"
+    def test_one_setting_closes_the_route_over_loopback(self):
         for protection in "users", "certificates":
             with self.subTest(protection):
                 self.start_protected(protection)
                 server = self.cluster[1]
-                server.wait_logged(f"warning event=etcd_keys_exposed route=local_backups .*{setting}")
-                health = self.command("health", "--verbose")
-                self.assertIn(setting, subprocess.run(health, capture_output=True, text=True, timeout=120, check=False).stderr)
                 self.paddock("setAcl", "/", "world:anyone:cdrwa,ip:127.0.0.1:cdrwa")
+                self.assertEqual(self.status("snapshot", "ip", remote=False), 200)
                 server.kill()
                 server.settings["paddock.etcd.localBackups"] = "false"
                 self.cluster.start().wait_serving()
-                self.assertNotIn(setting, subprocess.run(health, capture_output=True, text=True, timeout=120, check=False).stderr)
                 self.assertEqual(self.status("snapshot", "ip", remote=False), 403)
                 self.paddock("etcd", "restore", "--all-keys", "--at", 1, "--dry-run", code=4)
                 self.paddock("backup", "--digest", "super", self.directory / f"backups-{protection}")

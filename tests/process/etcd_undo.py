@@ -20,6 +20,7 @@ from harness.etcd_cases import EVERYTHING, EtcdCase
 from harness.jute import Reader, Writer
 from harness.keys import Keys
 from harness.servers import preload_environment
+from harness.users import as_another_user
 from harness.wire import Session, Wire, create_body, path_body
 
 HOUR_MS = 3_600_000
@@ -35,15 +36,7 @@ def moment(shift_ms=0):
     return now + shift_ms
 
 
-class RemoteSession(Session):
-    """The server treats only 127.0.0.1 as its own machine."""
-
-    def connect(self, address, timeout):
-        wire = Wire(address, timeout)
-        wire.socket.close()
-        wire.socket = socket.create_connection(address, timeout, source_address=("127.0.0.2", 0))
-        return wire
-
+class UndoSession(Session):
     def undo_outcome(self):
         """Asks for the status, as the command does first."""
         request = Writer().int(0).long(0).long(0).long(0).buffer(b"").buffer(b"").int(0).int(0).bytes()
@@ -51,6 +44,16 @@ class RemoteSession(Session):
         self.wire.send(struct.pack(">ii", self.xid, ASK_SERVER) +
                        Writer().text("etcd_undo").buffer(Writer().long(0).bool(True).buffer(request).bytes()).bytes())
         return Reader(self.reply()[3].buffer()).int()
+
+
+class RemoteSession(UndoSession):
+    """The server treats only 127.0.0.1 as its own machine."""
+
+    def connect(self, address, timeout):
+        wire = Wire(address, timeout)
+        wire.socket.close()
+        wire.socket = socket.create_connection(address, timeout, source_address=("127.0.0.2", 0))
+        return wire
 
 
 class UndoCase(EtcdCase):
@@ -222,6 +225,14 @@ class Revisions(UndoCase):
         self.wait_for("the audit log", lambda: re.search(r"super.*127.0.0.1.*etcdPut.*/a/secret.*success", log.read_text()))
         self.assertRegex(log.read_text(), r"(?s)etcdRestore\sresult=failure.*etcdRestore\sznode=/paddock-etcd/a/\s")
         self.assertEqual(log.read_text().count("etcdPut"), 2)
+
+    def test_another_local_user_needs_a_login(self):
+        self.start()[0].put("/a")
+        address = self.cluster[1].address
+        with as_another_user(self):
+            other = UndoSession(address, timeout_ms=60000)
+        self.assertEqual(other.undo_outcome(), DENIED)
+        self.assertEqual(UndoSession(address, timeout_ms=60000).undo_outcome(), 0)
 
     def test_the_client_port_opens_no_way_to_protected_keys_that_the_admin_port_does_not(self):
         client, = self.start()

@@ -11,6 +11,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import APACHE
 from harness.etcd import fetch
+from harness.keys import Keys
 from waits import WaitCase
 
 
@@ -87,6 +88,63 @@ class AbsentServers(GrowthCase):
 
     def test_a_standalone_paddock_server_grows_with_apache(self):
         self.grow_to_three(cases.options.server, APACHE)
+
+
+class WithTls(GrowthCase):
+    """Each server has a certificate for its own address only, so a leader refuses those that it does not list."""
+
+    def setUp(self):
+        super().setUp()
+        self.keys = Keys(self.directory / "keys")
+        for number in range(1, 6):
+            self.keys.issue(f"s{number}", f"/CN=s{number}", f"IP:127.0.0.{number}")
+
+    def create(self, kinds=3, name="an ensemble", **options):
+        hosts = [(f"127.0.0.{number}", ()) for number in range(1, 6)]
+        for member in super().create(kinds, name, hosts=hosts, **options):
+            member.settings.update(self.keys.quorum_settings(f"s{member.number}"), sslQuorum="true")
+        return self.ensemble
+
+    def grow_by_restarts(self, order, voters, observers=(), dead=()):
+        """The manual's procedure, after the leader has refused the new servers."""
+        everyone = (*voters, *observers)
+        self.create(len(everyone), name=f"ensemble{next(NUMBERS)}")
+        self.configure((1, 2, 3), voters=(1, 2, 3))
+        self.fill(1, 2, 3)
+        for number in dead:
+            self.ensemble.kill(number)
+        leader = self.ensemble[self.ensemble.wait_leader(order)]
+        self.configure(everyone[3:], voters, observers)
+        self.ensemble.start(*everyone[3:], wait=False)
+        leader.wait_logged("an unlisted server presented the certificate of CN=s4 .* add its server.N line")
+        self.assertIsNone(self.ensemble[4].mode())
+        for number in order:
+            self.ensemble[number].terminate()
+            self.configure((number,), voters, observers)
+            self.ensemble.start(number)
+        self.assert_serves()
+        self.ensemble.kill()
+
+    def test_one_grows_to_three(self):
+        self.grow_to_three(cases.options.server, cases.options.server)
+
+    def test_three_grow_to_five(self):
+        for order in (1, 2, 3), (3, 2, 1):
+            self.grow_by_restarts(order, voters=(1, 2, 3, 4, 5))
+
+    def test_three_grow_to_five_beside_a_dead_voter(self):
+        for order in (2, 3), (3, 2):
+            self.grow_by_restarts(order, voters=(1, 2, 3, 4, 5), dead=(1,))
+
+    def test_an_observer_joins_once_it_is_listed(self):
+        self.grow_by_restarts((1, 2, 3), voters=(1, 2, 3), observers=(4,))
+
+    def test_with_reconfiguration_a_server_copies_the_data_before_it_is_listed(self):
+        self.create(4, settings={"reconfigEnabled": "true"}, observers=(4,))
+        self.configure((1, 2, 3), voters=(1, 2, 3))
+        self.fill(1, 2, 3)
+        self.ensemble.start(4)
+        self.assert_serves()
 
 
 class PreviousRelease(GrowthCase):

@@ -350,7 +350,7 @@ class Ensemble(ShellCase):
         port = free_port()
         self.start_members(["127.0.0.1"], port, f";127.0.0.1:{port}")
         [row] = self.documents("-s", f"localhost:{port}", "health")
-        self.assertEqual((row["mode"], row["notes"]), ("leader", []))
+        self.assertEqual((row["mode"], row["notes"]), ("leader", ["no session secret"]))
 
     def test_servers_without_a_port_of_clients_are_asked_at_the_usual_one(self):
         port = free_port()
@@ -360,7 +360,7 @@ class Ensemble(ShellCase):
 
     def test_health_marks_who_does_not_answer(self):
         [row] = self.documents("health")
-        self.assertEqual((row["server"], row["mode"], row["notes"]), (self.address, "standalone", []))
+        self.assertEqual((row["server"], row["mode"], row["notes"]), (self.address, "standalone", ["no session secret"]))
         dead = "127.0.0.1:%d" % free_port()
         code, out, _ = self.run_shell("-s", f"{self.address},{dead}", "health")
         self.assertEqual(code, 1)

@@ -30,7 +30,7 @@ class HistoryRun {
       world_.create(path, acl, value);
       values_.insert(value);
     } else if (random_.one_in(2)) {
-      world_.execute({OpCode::remove, jute::encoded(client::PathVersionRequest{path, -1})});
+      world_.execute({OpCode::remove, jute::encoded(client::DeleteRequest{path, -1})});
     } else if (random_.one_in(3)) {
       world_.set_acl(path, acl);
     } else {

@@ -65,6 +65,25 @@ struct ComparedServers {
 
 }  // namespace
 
+TEST_CASE("a missing session secret is reported, unless a member runs Apache or isolation warns of it") {
+  ServerReport sent;
+  sent.ports.lacks_session_secret = true;
+  Reports all = {parse_srvr("zk1", "Mode: follower\n" + more_of_srvr_text(sent))};
+  size_t expected = 0;
+  SECTION("Paddock only") {
+    expected = 1;
+  }
+  SECTION("Apache") {
+    all.emplace_back().version = "3.9.5";
+  }
+  SECTION("isolation") {
+    all[0].ports.isolation.is_on = true;
+  }
+  std::vector<Finding> found;
+  check_session_secret(all[0], all, {all[0], 0, found});
+  CHECK(found.size() == expected);
+}
+
 TEST_CASE("equal settings are checked, and give no finding") {
   const ComparedServers servers(3);
   CHECK(servers.findings().empty());
