@@ -324,6 +324,8 @@ class Upgrade(JobCase):
             self.shell(f"scp {name}.pem ./*-ca.pem root@{name}:")
             self.hosts[name].run(install.replace("zk1", name))
             self.hosts[name].run("cat >/etc/paddock/backup.env", typed='PADDOCK_SERVER=\nBACKUP_OPTIONS="--admin 127.0.0.1:8080"\n')
+            self.hosts[name].run("install -o paddock -m 600 /dev/null /etc/paddock/secret; cat >/etc/paddock/secret", typed="s" * 32 + "\n")
+        settings += "\nsessionSecretFile=/etc/paddock/secret"
         self.shell("cat >zoo.cfg", typed=configuration.replace("clientPort=2181", settings) + "\n")
         self.shell("printf '%s\\n' server=zk1:2281,zk2:2281,zk3:2281 ca=servers-ca.pem cert=admin.pem >admin.profile")
         self.enter("export PADDOCK_PROFILE=$PWD/admin.profile")
@@ -398,6 +400,7 @@ class Migration(JobCase):
             self.replay(leave.replace("zk1", name).replace("-remove 1", f"-remove {name[2:]}"))
             self.check_writer()
         self.enter(f"export PADDOCK_SERVER={','.join(new)}")
+        self.intended_findings = {"no_session_secret"}
         self.check_after_job(backup_host="zk4")
 
     def install_init_script(self, host):
