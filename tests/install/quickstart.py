@@ -46,17 +46,27 @@ class Quickstart(cases.ServerCase):
 
     def test_the_first_and_a_second_run_end_with_the_address_of_the_console(self):
         first = self.quickstart()
-        self.assertRegex(first, r"(?s)will:.*port 2181 of all addresses.*Starting a server")
+        self.assertRegex(first, r"(?s)will:.*127.0.0.1:2181, which only this machine.*Starting a server")
         self.assert_ends_with_console(first, 8080)
         again = self.quickstart()
         self.assertIn("running already", again)
         self.assert_ends_with_console(again, 8080)
 
+    def test_every_port_is_on_loopback_until_the_user_follows_the_advice(self):
+        def listening():
+            return {line.split()[4] for line in subprocess.check_output(["ss", "-Hltun"], text=True).splitlines()}
+        setting, config = re.search(r"other hosts +set (\S+) in (.*), and restart", self.quickstart()).groups()
+        self.assertEqual(listening(), {"127.0.0.1:2181", "127.0.0.1:8080"})
+        self.stop_server()
+        Path(config).write_text(re.sub("clientPortAddress=.*", setting, Path(config).read_text()))
+        self.assertNotRegex(self.quickstart(), "other hosts|only this machine")
+        self.assertRegex(" ".join(sorted(listening())), r"^(\*|0\.0\.0\.0):2181 127\.0\.0\.1:8080$")
+
     def test_the_console_takes_another_port_if_8080_is_in_use(self):
         with socket.create_server(("127.0.0.1", 8080)):
             output = self.quickstart(SSH_CONNECTION="192.0.2.1 50000 192.0.2.2 22")
         self.assert_ends_with_console(output, 8081)
-        self.assertIn("paddockd -Dadmin.serverPort=8081 2181 ", output)
+        self.assertIn("admin.serverPort=8081\n", Path(re.search(r"start again .*paddockd (.*)", output)[1]).read_text())
         self.assertIn("-L 8081:127.0.0.1:8081", output)
 
     def test_no_address_is_shown_for_a_server_without_an_admin_port(self):
