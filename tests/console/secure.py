@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The web console in Chromium, on three servers from `paddock init --isolate`.
+"""The web console in Chromium, on three servers from `paddock init`.
 
   secure.py SERVER [--directory DIR] [--pictures DIR] [test names]
 
@@ -48,7 +48,7 @@ class Secure(BrowserCase):
 
     def create(self, console_settings=None):
         """Runs the servers with the files of `paddock init`, on free ports, and then its commands. Server 1 has the console."""
-        printed = json.loads(self.shell(f"paddock -o json init prod {' '.join(HOSTS.values())} --isolate --client web", None))
+        printed = json.loads(self.shell(f"paddock -o json init prod {' '.join(HOSTS.values())} --client web", None))
         self.client_ports = {number: free_port() for number in HOSTS}
         for profile in self.directory.glob("prod/**/*.profile"):
             text = profile.read_text()

@@ -32,8 +32,8 @@ class Init(cases.ServerCase):
     def init(self, *words):
         return json.loads(self.paddock("-o", "json", "init", "prod", *words))
 
-    def create(self):
-        return self.init("zk1", "zk2", "zk3", "--client", "web")
+    def create(self, *options):
+        return self.init("zk1", "zk2", "zk3", "--client", "web", *options)
 
     def files(self):
         return {path: path.read_bytes() for path in self.directory.rglob("*") if path.is_file()}
@@ -65,7 +65,9 @@ class Init(cases.ServerCase):
     def test_isolation_and_readers_need_format_3_and_nothing_changes_without_them(self):
         def config():
             return (self.prod / "servers/zk1/zoo.cfg").read_text()
-        self.assertIn("x509:CN=web:cdrwa", self.create()["commands"][-1])
+        self.assertIn("x509:CN=web:cdrwa", self.create("--no-isolate")["commands"][-1])
+        for words in ("zk1 zk2 zk3 --client web", "zk1 zk2 zk3 --client web --no-isolate", "--renew"):
+            self.assertFalse(self.init(*words.split())["isolated"])
         self.assertNotRegex(config(), "isolation|reader")
         self.assert_refused(["--isolate", "--renew"], "in a separate run")
         first = self.init("--isolate")
@@ -79,12 +81,22 @@ class Init(cases.ServerCase):
         self.assertIn("\nformat 3\n", (self.prod / "inventory").read_text())
         self.assertNotIn("enforceQuota", config())
 
-    def test_an_ensemble_that_is_isolated_from_the_start_enforces_quotas_on_later_servers_too(self):
-        self.init("zk1", "--isolate")
+    def test_a_new_ensemble_is_isolated_and_enforces_quotas_on_later_servers_too(self):
+        first = self.init("zk1", "--client", "web")
+        self.assertTrue(first["commands"][-1].endswith("create /web '' x509:CN=web:cdrw"))
+        self.assertEqual(self.init("zk1", "--client", "web", "--isolate"), first | {"written": []})
         self.init("zk2", "zk3")
         for host in "zk1", "zk3":
-            self.assertIn("\nenforceQuota=true\n", (self.prod / "servers" / host / "zoo.cfg").read_text())
+            self.assertLessEqual({"paddock.isolation=true", "enforceQuota=true"}, set(self.config(host).splitlines()))
         self.assertIn("\nformat 4\n", (self.prod / "inventory").read_text())
+
+    def test_only_a_new_directory_can_go_without_isolation(self):
+        self.assert_refused(["zk1", "--isolate", "--no-isolate"], "only one of them")
+        self.init("zk1")
+        self.assert_refused(["zk1", "--no-isolate"], "delete the directory and run this again")
+        shutil.rmtree(self.prod)
+        self.init("zk1", "--no-isolate")
+        self.assertNotRegex(self.config("zk1"), "isolation|enforceQuota")
 
     def test_a_readers_key_is_treated_like_any_other(self):
         key = "readers/bob/client.pem"
@@ -231,7 +243,7 @@ class Init(cases.ServerCase):
         self.assertRegex(self.init("--observer", "zk4")["warnings"][0], "zk4/zoo.cfg is kept, and lacks .*\n  maxClientCnxns$")
 
     def test_an_added_server_inherits_no_former_user_or_password_and_not_the_address_of_a_single_member(self):
-        self.init("zk1", "--admin", "carol", "--reader", "bob")
+        self.init("zk1", "--admin", "carol", "--reader", "bob", "--no-isolate")
         self.edit("zk1", new="secureClientPortAddress=10.0.0.1\nmaxCnxns=500\n")
         for words in ("--remove carol,bob", "--admin dan --isolate", "--revoke admin"):
             self.init(*words.split())
@@ -301,13 +313,13 @@ class Init(cases.ServerCase):
         self.assertFalse((self.prod / "clients/web").exists())
 
     def test_only_the_new_jobs_change_the_inventorys_format(self):
-        self.create()
+        self.create("--no-isolate")
         for words in ("--renew", "zk4 zk5", "--remove zk4,zk5"):
             self.init(*words.split())
         self.assertIn("\nformat 1\n", (self.prod / "inventory").read_text())
         for words in ("--revoke web", "--remove web", "--admin carol", "--new-ca"):
             shutil.rmtree(self.prod)
-            self.create()
+            self.create("--no-isolate")
             self.init(*words.split())
             self.assertIn("\nformat 2\n", (self.prod / "inventory").read_text())
 

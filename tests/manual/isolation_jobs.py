@@ -21,8 +21,8 @@ NOT_ACQUIRED = 124
 
 
 class IsolationCase(KeysCase):
-    def begin_without_isolation(self):
-        self.enter("paddock init prod zk1 zk2 zk3 --client web,shop")
+    def begin_without_isolation(self, option=""):
+        self.enter(f"paddock init prod zk1 zk2 zk3 --client web,shop {option}")
         self.enter("export PADDOCK_PROFILE=$PWD/prod/admin/admin.profile")
         self.shell(f"{AS_WEB} create /web/greeting hello")
         self.shell("paddock -c 'create /shop/endpoint 10.0.0.8' -c 'create /apps \"\" world:anyone:r' -c 'create /apps/web \"\" x509:CN=web:cdrw'")
@@ -53,7 +53,7 @@ class IsolationCase(KeysCase):
 
 class Running(IsolationCase):
     def test_isolation_is_turned_on_and_off_and_a_reader_joins_while_a_client_writes(self):
-        self.begin_without_isolation()
+        self.begin_without_isolation("--no-isolate")
         self.do(self.begin_to_turn_on_and_finish, self.share, self.add_and_remove_a_reader, self.turn_off)
         self.stop_shop()
 

@@ -148,7 +148,7 @@ class Reboots(JobCase):
             for directory in (DATA, LOG):
                 self.mount(self.hosts[name], directory)
         # With small segments, the log soon needs its directory again.
-        self.shell(f"""paddock init prod zk1 zk2 zk3 --isolate >commands
+        self.shell(f"""paddock init prod zk1 zk2 zk3 >commands
             printf '%s\\n' dataLogDir={LOG} preAllocSize=1024 snapCount=20 | tee -a prod/servers/*/zoo.cfg; sh -e commands""")
         self.enter("export PADDOCK_PROFILE=$PWD/prod/admin/admin.profile")
         self.start_writer()

@@ -15,7 +15,7 @@ class SecureCase(Case):
 
     def start_secure_server(self, more_settings=None):
         """Runs `paddock init` and the commands that it prints, on a free port. Returns the server's address."""
-        commands = json.loads(self.shell("-o", "json", "init", "prod", "127.0.0.1", "--client", "web,shop", "--isolate"))["commands"]
+        commands = json.loads(self.shell("-o", "json", "init", "prod", "127.0.0.1", "--client", "web,shop"))["commands"]
         port, files = free_port(), self.directory / "prod/servers/127.0.0.1"
         for profile in self.directory.glob("prod/**/*.profile"):
             profile.write_text(profile.read_text().replace(":2281", f":{port}"))

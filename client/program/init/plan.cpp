@@ -35,6 +35,8 @@ bool has_names(const Request& request) {
 
 Status check_combination(const Request& request) {
   const bool has_more = has_names(request) || request.renews;
+  if (request.isolates && request.omits_isolation)
+    return make_fault("--isolate and --no-isolate contradict each other; give only one of them");
   if (request.isolates && (request.new_ca || request.renews || !request.revocations.empty()))
     return make_fault("--isolate changes no keys; use --new-ca, --renew and --revoke in a separate run");
   if (request.round && !request.new_ca) return make_fault("--round needs --new-ca");
@@ -63,6 +65,12 @@ class Planner {
     if (is_first_run_ && (request_.hosts.empty() || request_.renews || !request_.removals.empty())) {
       return make_fault("{} has no ensemble yet; create one with: {}", request_.directory,
                         script_.init("HOST HOST HOST"));
+    }
+    if (request_.omits_isolation && inventory().is_isolated) {
+      return make_fault(
+          "--no-isolate is for a new directory, but {} is already isolated. If no server is installed yet, "
+          "delete the directory and run this again. Otherwise see docs/isolation.md#turn-isolation-off",
+          request_.directory);
     }
     if (const Status valid = normalize_names(); !valid) return valid.fault();
     const Status planned = request_.new_ca                 ? plan_round(request_.round, plan_, script_)
@@ -128,10 +136,11 @@ class Planner {
     }
     const std::set<std::string> earlier_clients = inventory().clients;
     if (Status added = add_users(); !added) return added;
-    if (request_.isolates) inventory().is_isolated = true;
+    const bool begins_isolated = is_first_run_ && !request_.omits_isolation;
+    if (request_.isolates || begins_isolated) inventory().is_isolated = true;
     // Without isolation, any client could stop the others' writes with a quota. In a running ensemble,
     // forgotten quotas would begin to refuse writes.
-    if (request_.isolates && is_first_run_) inventory().enforces_quotas = true;
+    if (begins_isolated) inventory().enforces_quotas = true;
     if (inventory().voter_count() == 0) {
       return make_fault(
           "no voter would remain; name the new servers too. If the old ones are lost, see "

@@ -28,7 +28,8 @@ struct Request {
   bool new_ca = false;
   std::optional<int64_t> round = {};  // of `new_ca`, instead of the next one
   std::vector<std::string> readers = {};
-  bool isolates = false;
+  bool isolates = false;  // also an existing ensemble; a new one is isolated unless `omits_isolation`
+  bool omits_isolation = false;
 };
 
 struct Step {

@@ -29,7 +29,8 @@ init::Request init_request(const shell::Arguments& arguments) {
                         .revocations = list("--revoke"),
                         .new_ca = arguments.has("--new-ca"),
                         .readers = list("--reader"),
-                        .isolates = arguments.has("--isolate")};
+                        .isolates = arguments.has("--isolate"),
+                        .omits_isolation = arguments.has("--no-isolate")};
   // 0 is no round, so the plan reports it.
   if (arguments.has("--round")) request.round = parse_number(arguments.text("--round")).value_or(0);
   for (size_t i = 1; i < arguments.count(); ++i) request.hosts.push_back(arguments.at(i));
@@ -105,7 +106,9 @@ shell::Command init_command() {
       .summary = "write the files of a secure ensemble, and print the commands that install them",
       .flags = {{"--client", "NAMES",
                  "issue certificates and profiles for these applications, as in web,jobs"},
-                {"--isolate", "", "keep applications out of each other's top-level nodes"},
+                {"--isolate", "", "turn isolation on in an existing ensemble; a new one has it by default"},
+                {"--no-isolate", "",
+                 "create the ensemble without isolation, as for data whose ACLs are not ready for it"},
                 {"--observer", "HOSTS", "add these servers as observers"},
                 {"--admin", "NAMES", "issue certificates and profiles for these further administrators"},
                 {"--reader", "NAMES",
@@ -117,7 +120,7 @@ shell::Command init_command() {
                 {"--new-ca", "", "prepare the next of the three rounds that replace the CAs"},
                 {"--round", "N", "with --new-ca: prepare this round again"},
                 {"--renew", "", "renew the certificates of the named hosts and clients, or else all"}},
-      .examples = {"init prod zk1 zk2 zk3 --isolate", "init prod --client web", "init prod --reader bob",
+      .examples = {"init prod zk1 zk2 zk3", "init prod --client web", "init prod --reader bob",
                    "init prod zk4 zk5", "init prod --renew", "init prod --revoke web"},
       .least = 1,
       .most = shell::kAnyNumber,
