@@ -94,7 +94,8 @@ class KeysCase(JobCase):
     def remove_an_application(self):
         self.shell("cp prod/clients/web/client.pem removed.pem")
         self.hosts["zk2"].run("printf '\\xef\\xbb\\xbf 5\\tCN=mine\\r\\nnonsense' >/etc/paddock/revoked-certificates")
-        self.shell("paddock init prod --remove web >commands; sh -e commands")
+        self.assertIn("revoke nothing now:\n  nonsense", self.shell("paddock init prod --remove web >commands; sh -e commands", code=1))
+        self.shell("sh -e commands")
         self.hosts["zk2"].run("cd /etc/paddock; grep '^# nonsense' revoked-certificates; grep CN=mine revoked-certificates; sed -i /mine/d revoked-certificates")
         self.assert_locked_out("removed.pem")
         self.enter("paddock init prod --client web")

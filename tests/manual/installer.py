@@ -94,7 +94,7 @@ class OneServer(InstallerCase):
         server.run("printf '%s CN=mail' $(date +%s) >/etc/paddock/revoked-certificates")
         self.assert_refused("zk1", "leaked/mail/client.pem")
         server.run("printf '1700000000 CN=gone\\n5 cn = mine\\n6 CN=a;b\\n' >>/etc/paddock/revoked-certificates")
-        self.assertEqual(self.apply("prod --revoke shop").count("becomes a comment"), 2)
+        self.assertEqual(self.apply("prod --revoke shop", code=1).count("becomes a comment"), 2)
         server.run("cp /etc/paddock/init-state .; echo ca-rounds=x >>/etc/paddock/init-state")
         self.assertIn("init-state is damaged", self.apply("prod --revoke jobs", code=1))
         server.run(f"cp init-state /etc/paddock; sed -i s/=SHA-256/=MD5/ {CONFIG}")
@@ -102,6 +102,21 @@ class OneServer(InstallerCase):
         self.assertIn("no digest for MD5", self.apply("prod --revoke admin", code=1))
         for file in ("mail/client.pem", "shop/client.pem", "jobs/client.pem", "admin.pem"):
             self.assert_refused("zk1", f"leaked/{file}")
+
+    def test_a_run_that_disables_a_revocation_installs_the_others_and_fails(self):
+        self.apply("prod zk1 --client web,shop")
+        self.shell("cp -r prod/clients leaked; paddock init prod --revoke web")
+        server, path = self.hosts["zk1"], "/etc/paddock/revoked-certificates"
+        for option, line in (("", "today CN=shop"), ("--restart", "7 CN=shop, O=Example"), ("--no-start", "today CN=shop")):
+            if option == "--no-start":
+                server.run("systemctl stop paddockd")
+            server.run(f"echo '{line}' >{path}")
+            self.assertIn(f"revoke nothing now:\n  {line}\nCorrect each line", self.shell(install("zk1", option), code=1))
+        self.restart("zk1", "start")
+        self.assert_refused("zk1", "leaked/web/client.pem")
+        server.run(f'sed -i "s/# today/$(date +%s)/" {path}')
+        self.shell(install("zk1"))
+        self.assert_refused("zk1", "leaked/shop/client.pem")
 
     def test_an_entry_stays_in_force_although_a_comment_was_appended_to_its_line(self):
         self.apply("prod zk1 --client web,shop")
@@ -130,7 +145,7 @@ class OneServer(InstallerCase):
             "8 cn=i; misspelled": ["# 8 cn=i", "# misspelled"],
         }
         server.run("cat >>/etc/paddock/revoked-certificates", typed="\n".join(["; leaked", *results, ""]))
-        self.assertEqual(self.apply("prod --revoke web").count("becomes a comment"), 2)
+        self.assertEqual(self.apply("prod --revoke web", code=1).count("becomes a comment"), 2)
         self.assert_refused("zk1", "prod/clients/shop/client.pem")
         lines = server.run("cat /etc/paddock/revoked-certificates").splitlines()
         expected = ["# leaked", *(line for result in results.values() for line in result)]

@@ -8,6 +8,7 @@
 # started, unless --no-start is given. Later runs install the certificate, the revocations, the administrators and the
 # readers. Isolation, a new super password and a round of `paddock init --new-ca` are installed only while the server is stopped.
 # A working certificate is replaced only by a valid one that is newer or of a later round.
+# An invalid line of the revocation list becomes a comment. Everything else is then installed, and the exit code is 1.
 # --restart drains and stops the server, installs everything, starts it, and waits until it serves.
 # --verify only checks that the host is ready for this round. A host gets a round only if all others have passed that.
 # --remove stops the server and deletes its secrets, but not its data.
@@ -86,6 +87,20 @@ split_revocation_note() { # LINE_NUMBER <LIST
     { print }'
 }
 
+# Keeps a line for finish(), because the caller makes it a comment.
+report_invalid_line() { # LINE
+  printf '%s\n' "warning: this line of the revocation list is invalid, and becomes a comment: $1" >&2
+  disabled="$disabled
+  $1"
+}
+
+finish() {
+  [ -n "$disabled" ] || exit 0
+  printf '%s\n' "$(uname -n): these lines of $etc/$revoked were invalid, and revoke nothing now:$disabled
+Correct each line there and remove its #; see docs/tls.md#the-revocation-list. Then run this again, and any commands after it" >&2
+  exit 1
+}
+
 # The host keeps its entries, so an outdated copy of this directory admits no revoked key again. Sets host_list to those entries.
 install_revocations() {
   host_list=$(text_of $revoked) || fail "let the user paddock read $etc/$revoked, and run this again"
@@ -104,12 +119,13 @@ install_revocations() {
         $0 = substr($0, RSTART + RLENGTH - 2)
       }
     }
-    { print }' | LC_ALL=C awk '
-    NF && $1 !~ /^#/ && !($1 ~ /^[0-9]+$/ && $1 + 0 <= 253402300799 && $2 ~ /=/) {
-      print "warning: this line of the revocation list is invalid, and becomes a comment: " $0 | "cat >&2"
-      $0 = "# " $0
-    }
-    NF && !seen[$0]++')
+    { print }')
+  # shellcheck disable=SC2016  # for awk
+  is_invalid='NF && $1 !~ /^#/ && !($1 ~ /^[0-9]+$/ && $1 + 0 <= 253402300799 && $2 ~ /=/)'
+  while IFS= read -r line; do [ -z "$line" ] || report_invalid_line "$line"; done <<END
+$(printf '%s\n' "$list" | LC_ALL=C awk "$is_invalid")
+END
+  list=$(printf '%s\n' "$list" | LC_ALL=C awk "$is_invalid"' { $0 = "# " $0 } NF && !seen[$0]++')
   put_text 644 $revoked "$list"
   # One line that the server refuses would keep the whole list out of force.
   while number=$(as_service paddockd --check $etc/zoo.cfg 2>&1 | sed -n "s/.*$revoked: line \([0-9]*\).*/\1/p" | grep -m 1 .); do
@@ -121,7 +137,7 @@ install_revocations() {
       printf '%s\n' "warning: the note in this line of the revocation list gets a line of its own: $line" >&2
       list=$repaired
     else
-      printf '%s\n' "warning: this line of the revocation list is invalid, and becomes a comment: $line" >&2
+      report_invalid_line "$line"
       list=$(printf '%s\n' "$list" | LC_ALL=C sed "${number}s/^/# /")
     fi
     put_text 644 $revoked "$list"
@@ -427,7 +443,7 @@ check_id_is_free() {
 Add $host from the current copy. If that line does mean this host, use --no-start"
 }
 
-option='' named='' unverified=''
+option='' named='' unverified='' disabled=''
 case ${1-} in --no-start | --restart | --verify | --remove) option=$1 && shift ;; esac
 # What the script has found out on the operator's machine.
 case ${1-} in --found) named=$2 unverified=$3 && shift 3 ;; esac
@@ -557,7 +573,7 @@ else
     has_round || [ -n "$obstacle" ] || say "the certificate and round $round of --new-ca need install.sh --restart"
     $has_password || say "the new super password needs install.sh --restart"
     ! lacks_isolation || say "isolation needs install.sh --restart"
-    exit 0
+    finish
   fi
   for directory in "$data" "${log:-$data}"; do
     as_service test -w "$directory" || fail "the user paddock cannot write to $directory. Run: install -d -o paddock -g paddock $directory"
@@ -594,3 +610,4 @@ else
   start_server --quiet enable --now
   say "started server $(cat myid)"
 fi
+finish
