@@ -37,8 +37,9 @@ import yaml  # after the harness, which skips the test if this is missing
 CHART = REPOSITORY / "conf" / "helm" / "paddock"
 COMPONENT = "app.kubernetes.io/component"
 EVERYTHING = ("tls.clientSecret=tls,tls.peerSecret=tls,tls.allowPlaintext=false,logins.jaasSecret=logins,logins.superUserSecret=logins,"
-              "etcd.enabled=true,discovery.enabled=true,backup.enabled=true,networkPolicy.enabled=true,prometheus.podMonitor=true,"
-              "prometheus.rules=true,zoneSpread=required,storage.className=fast,image.pullSecrets={registry},extraConfig={maxClientCnxns=0}")
+              "logins.sessionSecret=sessions,etcd.enabled=true,discovery.enabled=true,backup.enabled=true,networkPolicy.enabled=true,"
+              "prometheus.podMonitor=true,prometheus.rules=true,"
+              "zoneSpread=required,storage.className=fast,image.pullSecrets={registry},extraConfig={maxClientCnxns=0}")
 PRODUCTION = yaml.safe_load("""
 nodeSelector: {pool: storage}
 tolerations: [{key: dedicated, operator: Exists}]
@@ -147,6 +148,24 @@ class Rendered(cases.ServerCase):
                               ("etcd.enabled=true,backup.enabled=true", "needs a login")):
             with self.subTest(values), self.assertRaisesRegex(AssertionError, cause):
                 render(values)
+
+    def test_plaintext_beside_tls_needs_a_choice(self):
+        def ports(values):
+            return [port["port"] for port in render(values)["Service", "paddock"]["spec"]["ports"]]
+        for values in ("tls.clientSecret=tls", "tls.clientSecret=tls,networkPolicy.enabled=true", "tls.clientSecret=tls,tls.allowPlaintext=null"):
+            self.assertRaisesRegex(AssertionError, "set tls.allowPlaintext=false and networkPolicy.enabled=true", render, values)
+        self.assertEqual(ports("tls.clientSecret=tls,tls.allowPlaintext=false,networkPolicy.enabled=true"), [2281])
+        self.assertEqual(ports("tls.clientSecret=tls,tls.allowPlaintext=true"), [2181, 2281])
+        self.assertEqual(ports("tls.peerSecret=tls"), [2181])
+        self.assertIn({"port": 2181}, render("networkPolicy.enabled=true")["NetworkPolicy", "paddock"]["spec"]["ingress"][2]["ports"])
+
+    def test_the_session_secret_is_mounted_and_never_world_readable(self):
+        for ids in ("openshift=false", "openshift=true"):
+            objects = render(f"logins.sessionSecret=sessions,{ids}")
+            pod = pod_templates(objects)["paddock"]["spec"]
+            self.assertEqual(pod["volumes"], [{"name": "session", "secret": {"secretName": "sessions", "defaultMode": 0o440}}])
+            [mount] = [each["mountPath"] for each in pod["containers"][0]["volumeMounts"] if each["name"] == "session"]
+            self.assertIn(f"sessionSecretFile={mount}/session-secret", settings_of(objects))
 
     def test_the_network_policy_keeps_clients_off_the_plaintext_peer_and_admin_ports(self):
         rules = render(EVERYTHING)["NetworkPolicy", "paddock"]["spec"]["ingress"]

@@ -88,8 +88,9 @@ tls:
   clientSecret: ""
   # Client certificates: "need", "want" or "none".
   clientAuth: need
-  # If false, only the servers and the backup job can reach port 2181. This needs the NetworkPolicy.
-  allowPlaintext: true
+  # With clientSecret, you must choose. If false, only the servers and the backup job can reach port 2181, which needs the
+  # NetworkPolicy. If true, clients can also connect there, without TLS or a certificate.
+  allowPlaintext: null
   # TLS between servers. The certificate must list NAME-N.NAME-headless for each pod N, also for those that you will add.
   # A wildcard does not match names with only two labels.
   peerSecret: ""
@@ -101,6 +102,9 @@ logins:
   jaasSecret: ""
   # A Secret with the keys digest (super:HASH) and password. It defines the super user, and backups log in with it.
   superUserSecret: ""
+  # A Secret with the key session-secret, for sessionSecretFile. It keeps clients from taking over each other's sessions.
+  # The pods need an fsGroup, yours or the platform's. For a running ensemble, see docs/security.md#session-passwords.
+  sessionSecret: ""
 
 # The etcd API at NAME-etcd:2379.
 etcd:

@@ -218,6 +218,9 @@ authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
 {{- if .Values.logins.superUserSecret }}
 DigestAuthenticationProvider.superDigest=$(SUPER_DIGEST)
 {{- end }}
+{{- if .Values.logins.sessionSecret }}
+sessionSecretFile=/secrets/session/session-secret
+{{- end }}
 {{- if .Values.etcd.enabled }}
 paddock.etcd.port=2379
 paddock.etcd.tls={{ not (empty .Values.tls.clientSecret) }}
@@ -238,4 +241,9 @@ paddock.maxMemoryMiB={{ $memory }}
 {{- range .Values.extraConfig }}
 {{ . }}
 {{- end }}
+{{- end }}
+
+{{- /* Not empty if clients may use port 2181. The value may be unset only without TLS. */}}
+{{- define "paddock.chart.allowsPlaintext" -}}
+{{- if ne (toString .Values.tls.allowPlaintext) "false" }}true{{ end }}
 {{- end }}

@@ -2,7 +2,8 @@
 {{- define "paddock.chart.serverPod" -}}
 {{- $name := include "paddock.chart.name" . }}
 {{- $serverLabels := include "paddock.chart.serverLabels" . }}
-{{- $secrets := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret "jaas" .Values.logins.jaasSecret -}}
+{{- $secrets := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret "jaas" .Values.logins.jaasSecret
+    "session" .Values.logins.sessionSecret -}}
 {{- include "paddock.chart.pod" . }}
 # Two servers on one machine are lost together.
 affinity:
@@ -106,12 +107,12 @@ containers:
       {{- end }}{{ end }}
       {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 6 }}{{ end }}
 {{- if or (compact (values $secrets)) .Values.extraVolumes }}
-{{- /* Without fsGroup, the files of a Secret belong to root and its group. */}}
+{{- /* Without fsGroup, the files of a Secret belong to root and its group. A server refuses a world-readable session secret. */}}
 {{- $mode := include "paddock.chart.ids" . | contains "fsGroup" | ternary "0440" "0444" }}
 volumes:
   {{- range $volume, $secret := $secrets }}{{ if $secret }}
   - name: {{ $volume }}
-    secret: {secretName: {{ quote $secret }}, defaultMode: {{ $mode }}}
+    secret: {secretName: {{ quote $secret }}, defaultMode: {{ eq $volume "session" | ternary "0440" $mode }}}
   {{- end }}{{ end }}
   {{- with .Values.extraVolumes }}{{ toYaml . | nindent 2 }}{{ end }}
 {{- end }}

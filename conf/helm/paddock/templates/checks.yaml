@@ -1,5 +1,8 @@
 {{- /* Refuses values that would stop the ensemble or leave it less protected than they say. It creates no object. */}}
-{{- if and (not .Values.tls.allowPlaintext) (not (and .Values.tls.clientSecret .Values.networkPolicy.enabled)) }}
+{{- if and .Values.tls.clientSecret (not (kindIs "bool" .Values.tls.allowPlaintext)) }}
+  {{- fail "with tls.clientSecret, port 2181 would still serve clients without TLS or a certificate: set tls.allowPlaintext=false and networkPolicy.enabled=true to keep them off it, or tls.allowPlaintext=true to admit them" }}
+{{- end }}
+{{- if and (not (include "paddock.chart.allowsPlaintext" .)) (not (and .Values.tls.clientSecret .Values.networkPolicy.enabled)) }}
   {{- fail "tls.allowPlaintext=false needs tls.clientSecret and networkPolicy.enabled=true" }}
 {{- end }}
 {{- if and .Values.backup.enabled .Values.etcd.enabled (not .Values.logins.superUserSecret) }}

@@ -22,7 +22,7 @@ spec:
     {{- if .Values.networkPolicy.clients }}
     - from: {{ toJson .Values.networkPolicy.clients }}
       ports:
-        {{- if .Values.tls.allowPlaintext }}
+        {{- if include "paddock.chart.allowsPlaintext" . }}
         - {port: 2181}
         {{- end }}
         {{- if .Values.tls.clientSecret }}

@@ -16,7 +16,7 @@ spec:
   {{- end }}
   selector: {{ $selector }}
   ports:
-    {{- if .Values.tls.allowPlaintext }}
+    {{- if include "paddock.chart.allowsPlaintext" . }}
     - {name: client, port: 2181}
     {{- end }}
     {{- if .Values.tls.clientSecret }}
