@@ -313,6 +313,23 @@ class Services(AgentCase):
         agent.process.send_signal(signal.SIGHUP)
         self.wait_equal(lambda: sorted(agent.ok("GET", "catalog/services")), ["consul", "db"])
 
+    def test_files_that_deny_access_stop_a_start_but_not_a_reload(self):
+        self.start()
+        files = self.directory / "consul.d"
+        files.mkdir()
+        agent = self.agent("a", "--config-dir", files)
+        (files / "consul.hcl").write_text('acl {\n  enabled = true\n  default_policy = "deny"\n}\n')
+        (files / "web.hcl").write_text('service { name = "web" }')
+        agent.ok("PUT", "agent/reload")
+        self.assertEqual(list(agent.ok("GET", "agent/services")), ["web"])
+        self.wait_for("the report", lambda: "the next start will fail" in agent.process.log.read_text(), PATIENCE_S)
+        agent.kill()
+        refused = subprocess.run(agent.command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        self.assertEqual(refused.returncode, 1)
+        self.assertRegex(refused.stderr, r"(?s)consul.hcl:3: acl.default_policy.*remove these settings")
+        (files / "consul.hcl").write_text('acl { tokens { default = "t" } }')
+        self.assertEqual(list(agent.start().ok("GET", "agent/services")), ["web"])
+
     def test_a_service_file_may_be_converted_from_hcl(self):
         self.start()
         files = self.directory / "consul.d"

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "client/program/agent/access_settings.h"
 #include "client/program/agent/definition_reader.h"
 #include "client/program/agent/hcl.h"
 #include "protocol/base/text.h"
@@ -56,6 +57,7 @@ class DirectoryReader {
     syntax_ = syntax;
     Json& document = documents_.emplace_back();
     convert({&root}, "", document);
+    access_.add(document);
     Fields fields(document);
     for (const char* name : {"service", "services"}) {
       for (const Json* object : fields.list(name)) keep(services_, reader_.service(*object), object);
@@ -95,6 +97,8 @@ class DirectoryReader {
       if (const auto excess = excess_of_checks(owner->second)) throw Refusal{400, *excess, check.second};
     }
     for (const DefinitionReader::Warning& warning : reader_.warnings()) warn(warning.at, warning.message);
+    for (const AccessSettings::Setting& setting : access_.restrictions())
+      result_.restrictions.push_back(fmt::format("{}: {}", place_of(setting.value), setting.name));
     return std::move(result_);
   }
 
@@ -192,6 +196,7 @@ class DirectoryReader {
   std::deque<Json> documents_;
   std::map<const Json*, Place> places_;
   DefinitionReader reader_{DefinitionReader::Origin::file};
+  AccessSettings access_;
   ById<ServiceDefinition> services_;
   ById<CheckDefinition> checks_;               // those outside a service
   std::map<std::string, std::string> owners_;  // their service ids

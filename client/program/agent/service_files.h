@@ -20,6 +20,8 @@ struct ServiceFiles {
   std::map<std::string, ServiceDefinition> services;  // by id; always includes kNodeId
   std::map<std::string, std::string> check_places;    // "PATH:LINE" by check id
   std::vector<std::string> warnings;
+  // "PATH:LINE: NAME" for each setting that restricts Consul's API (access_settings.h).
+  std::vector<std::string> restrictions;
 };
 
 bool has_service_file_extension(std::string_view path);

@@ -96,6 +96,41 @@ TEST_CASE("a target that cannot be probed causes a warning without its login") {
                                        Catch::Contains("%2F") && !Catch::Contains("secret"));
 }
 
+TEST_CASE("each setting that restricts Consul's API is found with its line") {
+  const std::pair<std::string, std::string> cases[] = {
+      {R"(acl { enabled = true default_policy = "deny" })", "acl.default_policy"},
+      {R"({"ACL": [{"Enabled": "true"}, {"DefaultPolicy": "deny"}]})", "acl.default_policy"},
+      {R"(acl_datacenter = "dc1" acl_default_policy = "deny")", "acl_default_policy"},
+      {"verify_incoming = true", "verify_incoming"},
+      {"verify_incoming_https = true", "verify_incoming_https"},
+      {"tls { defaults { verify_incoming = true } }", "tls.defaults.verify_incoming"},
+      {R"(tls "https" { verify_incoming = true })", "tls.https.verify_incoming"},
+      {R"(http_config { block_endpoints = ["/v1/kv"] })", "http_config.block_endpoints"},
+      {R"(http_config { allow_write_http_from = ["10.0.0.0/8"] })", "http_config.allow_write_http_from"}};
+  for (const auto& [text, name] : cases)
+    CHECK(one_file("\n" + text).restrictions == std::vector<std::string>{"a.hcl:2: " + name});
+}
+
+TEST_CASE("settings that leave Consul's API open are no restrictions") {
+  for (const std::string text :
+       {R"(acl { enabled = true tokens { default = "t" } })", R"(acl { default_policy = "deny" })",
+        R"(acl { enabled = true default_policy = "allow" })", R"(encrypt = "k" verify_outgoing = true)",
+        R"(acl_datacenter = "dc1" acl { enabled = false default_policy = "deny" })", "acl = 1 tls = [1]",
+        R"(verify_incoming = "false")", "tls { internal_rpc { verify_incoming = true } }",
+        "http_config { block_endpoints = [] }", R"(node_meta { verify_incoming = "true" })"})
+    CHECK(one_file(text).restrictions.empty());
+}
+
+TEST_CASE("restrictions are those of all files together") {
+  const auto count = [](const std::string& first, const std::string& second) {
+    return parse_service_files({{"a.hcl", first}, {"b.hcl", second}})->restrictions.size();
+  };
+  CHECK(count("acl { enabled = true }", R"(acl { default_policy = "deny" })") == 1);
+  CHECK(count(R"(acl { enabled = true default_policy = "deny" })", "acl { enabled = false }") == 0);
+  CHECK(count("verify_incoming = true", "verify_incoming = false") == 0);
+  CHECK(count(R"(http_config { block_endpoints = ["/"] })", "http_config { block_endpoints = [] }") == 1);
+}
+
 TEST_CASE("an empty file causes a warning") {
   CHECK(one_file("\n").warnings == std::vector<std::string>{"a.hcl:1: the file is empty"});
 }

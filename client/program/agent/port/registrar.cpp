@@ -1,5 +1,7 @@
 #include "client/program/agent/port/registrar.h"
 
+#include <fmt/ranges.h>
+
 #include <filesystem>
 #include <utility>
 
@@ -21,6 +23,16 @@ void print_about(const std::string& id, std::string_view text) {
 
 void print_failure(const Status& status) {
   if (!status) print_notice(status.fault().message);
+}
+
+Status check_restrictions(const ServiceFiles& files) {
+  if (files.restrictions.empty()) return ok_status();
+  return make_fault(
+      "the agent does not start with these settings, because it cannot enforce them:\n  {}\n"
+      "It checks no tokens or certificates, so everyone who reaches its port can read and change all keys "
+      "and services. To accept that, remove these settings, or give --config-dir a directory with only the "
+      "service files. See docs/discovery.md#security",
+      fmt::join(files.restrictions, "\n  "));
 }
 
 }  // namespace
@@ -97,6 +109,7 @@ void Registrar::load_stored_checks(const std::string& id) {
 Status Registrar::start() {
   const auto files = read_files();
   if (!files) return files.fault();
+  if (Status accepted = check_restrictions(*files); !accepted) return accepted;
   if (Status applied = services_.apply_files(*files, monotonic_now()); !applied) return applied;
   for (const std::string& warning : files->warnings) print_notice(warning);
   for (const auto& entry : files->services) load_stored_checks(entry.first);
@@ -132,6 +145,9 @@ Status Registrar::apply_files(const ServiceFiles& files, Done done) {
   const LocalServices before = services_;
   if (Status applied = services_.apply_files(files, monotonic_now()); !applied) return applied;
   for (const std::string& warning : files.warnings) print_notice(warning);
+  // A failed reload would not close the port either.
+  if (const Status accepted = check_restrictions(files); !accepted)
+    print_notice("the next start will fail: " + accepted.fault().message);
   Ids ids = all_ids();
   for (const auto& [id, old] : before.services()) {
     const LocalService* service = services_.find(id);
