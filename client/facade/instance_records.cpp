@@ -75,18 +75,6 @@ Expected<std::string> service_path(std::string_view function, std::string_view s
                     "give the name of a service, such as web, or its base and name, such as /services/web");
 }
 
-std::vector<std::string> service_directories(const std::string& path,
-                                             const std::vector<std::string>& children) {
-  const std::string base(parent_path(path));
-  const std::string name = to_lower(last_component(path));
-  std::vector<std::string> paths{path};
-  for (const std::string& child : children) {
-    if (child != last_component(path) && to_lower(child) == name)
-      paths.push_back(recipes::child_path(base, child));
-  }
-  return paths;
-}
-
 std::optional<InstanceInfo> passing_instance(std::string_view data) {
   auto record = services::parse_service_record(data);
   const auto passes = [](const auto& check) { return check.status == services::health_name(true); };

@@ -17,11 +17,6 @@ namespace paddock::facade {
 // The znode above the instances of `service`. `function` begins the message of an error.
 Expected<std::string> service_path(std::string_view function, std::string_view service);
 
-// `path`, and the paths of those `children` of its base that differ from it only in letter case. The
-// discovery ports take them for one service.
-std::vector<std::string> service_directories(const std::string& path,
-                                             const std::vector<std::string>& children);
-
 // The instance in a znode, if Consul's `?passing` would list it.
 std::optional<InstanceInfo> passing_instance(std::string_view data);
 

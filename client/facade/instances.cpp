@@ -12,18 +12,11 @@
 #include "client/pipelined_reads.h"
 #include "client/recipes/naming.h"
 #include "client/recipes/service_registration.h"
+#include "client/recipes/service_spellings.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::facade {
 namespace {
-
-// Returns the remedy for a registration at `node` that has failed with `err`, or an empty string.
-std::string registration_remedy(const std::string& node, ErrorCode err) {
-  if (err != ErrorCode::no_auth) return {};
-  return "a service belongs to the user who first registered it; choose another name, or add this user "
-         "to the ACL of " +
-         std::string(parent_path(node)) + ", or of its parent if it does not exist";
-}
 
 // The recipe of one instance. It belongs to the client's thread.
 class InstanceKeeper : public std::enable_shared_from_this<InstanceKeeper> {
@@ -38,6 +31,15 @@ class InstanceKeeper : public std::enable_shared_from_this<InstanceKeeper> {
   }
 
   std::stop_token cleaned_up() const { return recipe_.cleaned_up(); }
+
+  // Returns the remedy for a registration that has failed with `err`, or an empty string.
+  std::string remedy(ErrorCode err) const {
+    if (err != ErrorCode::no_auth) return {};
+    if (!recipe_.name_conflict().empty()) return recipe_.name_conflict();
+    return "a service belongs to the user who first registered it; choose another name, or add this user "
+           "to the ACL of " +
+           std::string(parent_path(node_)) + ", or of its parent if it does not exist";
+  }
 
   // An unchanged health is not written, so a program may report it after each of its own checks.
   client::Async<client::Outcome<client::Nothing>> publish(bool is_healthy, client::Limits limits) {
@@ -77,7 +79,7 @@ class InstanceKeeper : public std::enable_shared_from_this<InstanceKeeper> {
     if (registered || registered.err == ErrorCode::node_exists) co_return;
     if (weak.expired() || keeper->backend_.zk().client()->ended()) co_return;
     const Error error = call_error(keeper->backend_, {"register_instance", keeper->node_, {}}, registered.err,
-                                   registration_remedy(keeper->node_, registered.err));
+                                   keeper->remedy(registered.err));
     keeper->backend_.log(LogLevel::warning, std::string(error.what()) + "; the client keeps trying");
   }
 
@@ -114,11 +116,22 @@ Expected<std::vector<InstanceInfo>> read_instances(const Call& call) {
   const auto is_absent = [](ErrorCode err) { return err == ErrorCode::no_node || err == ErrorCode::no_auth; };
   const auto services = list(std::string(parent_path(call.path())));
   if (!services && !is_absent(services.err)) return call.error(services.err);
+  const std::vector<std::string> directories =
+      recipes::service_directories(call.path(), services.value.names);
+  client::Outcome<recipes::Spellings> spellings;
+  if (directories.size() > 1) {
+    spellings = call.read([&] {
+      return call.zk().run(
+          [&] { return recipes::read_spellings(call.zk().client(), directories, call.limits()); });
+    });
+  }
+  if (!spellings) return call.error(spellings.err);
   std::vector<std::string> nodes;
-  for (const std::string& directory : service_directories(call.path(), services.value.names)) {
+  for (const std::string& directory : directories) {
     const auto listed = list(directory);
     const bool is_denied = listed.err == ErrorCode::no_auth && directory == call.path();
     if (is_denied || (!listed && !is_absent(listed.err))) return call.error(listed.err);
+    if (spellings.value.owner.hides(directory)) continue;
     for (const std::string& name : listed.value.names) nodes.push_back(recipes::child_path(directory, name));
   }
   const auto read = call.read([&] {
@@ -171,7 +184,7 @@ class RegisteredInstance {
     const ErrorCode err = call.zk().run([&] { return keeper_->publish(is_healthy, call.limits()); }).err;
     if (err == ErrorCode::ok) return {};
     if (err == ErrorCode::no_node) return call.creation_error(err);
-    return call.error(err, registration_remedy(node_, err));
+    return call.error(err, call.zk().call([&] { return keeper_->remedy(err); }));
   }
 
   const std::string node_;

@@ -6,9 +6,34 @@
 
 #include "client/facade/instance_records.h"
 #include "client/recipes/naming.h"
+#include "client/recipes/service_spellings.h"
+#include "client/recipes/watch_end.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::facade {
+namespace {
+
+using OnSpellings = std::function<void(const client::Outcome<recipes::Spellings>&)>;
+
+// A server sends no event for a changed ACL.
+client::Async<void> poll_spellings(client::ClientPtr zk, std::vector<std::string> paths, std::stop_token stop,
+                                   OnSpellings take) {
+  recipes::CheckSchedule checks(zk);
+  client::Wakeup never(zk->executor());
+  const client::Limits until_stopped(stop);
+  while (!stop.stop_requested()) {
+    const client::Outcome<recipes::Spellings> read =
+        co_await recipes::read_spellings(zk, paths, until_stopped);
+    if (stop.stop_requested()) co_return;
+    if (read.err == ErrorCode::session_expired && !zk->ended()) continue;
+    take(read);
+    if (zk->ended()) co_return;
+    const client::Limits until_check(checks.next(paths.size()), stop);
+    co_await never.wait(until_check);
+  }
+}
+
+}  // namespace
 
 InstancesWatch::InstancesWatch(client::ClientPtr zk, std::string path, Tell tell,
                                recipes::OnWatchError on_error)
@@ -42,7 +67,8 @@ void InstancesWatch::record(Reading& reading, ErrorCode err) {
 }
 
 void InstancesWatch::follow_directories(const Names& services) {
-  const Names wanted = service_directories(path_, services);
+  const Names wanted = recipes::service_directories(path_, services);
+  follow_owner(wanted, std::binary_search(services.begin(), services.end(), last_component(path_)));
   std::erase_if(directories_, [&](const auto& entry) {
     return std::find(wanted.begin(), wanted.end(), entry.first) == wanted.end();
   });
@@ -55,6 +81,24 @@ void InstancesWatch::follow_directories(const Names& services) {
     };
     directory.watch.emplace(zk_, path, take, error_handler(directory));
   }
+}
+
+void InstancesWatch::follow_owner(const Names& directories, bool has_first) {
+  if (directories == ownership_.directories && has_first == ownership_.has_first) return;
+  ownership_.directories = directories;
+  ownership_.has_first = has_first;
+  ownership_.owner = {};
+  ownership_.reader.reset();
+  ownership_.err = ErrorCode::ok;
+  ownership_.is_known = directories.size() == 1;
+  if (ownership_.is_known) return;
+  const OnSpellings take = [this](const client::Outcome<recipes::Spellings>& read) {
+    ownership_.owner = read.value.owner;
+    record(ownership_, read.err);
+  };
+  ownership_.reader.emplace(zk_, [zk = zk_, directories, take](std::stop_token stop) {
+    return poll_spellings(zk, directories, std::move(stop), take);
+  });
 }
 
 void InstancesWatch::follow_instances(const std::string& path, Directory& directory) {
@@ -76,7 +120,7 @@ void InstancesWatch::follow_instances(const std::string& path, Directory& direct
 }
 
 bool InstancesWatch::is_complete() const {
-  if (!base_.is_known) return false;
+  if (!base_.is_known || !ownership_.is_known) return false;
   for (const auto& [path, directory] : directories_) {
     if (!directory.is_known) return false;
     for (const auto& [name, instance] : directory.instances) {
@@ -91,6 +135,7 @@ ErrorCode InstancesWatch::first_error() const {
     return reading.err != ErrorCode::ok && reading.err != ErrorCode::no_auth;
   };
   if (has_failed(base_)) return base_.err;
+  if (has_failed(ownership_)) return ownership_.err;
   for (const auto& [path, directory] : directories_) {
     if (has_failed(directory)) return directory.err;
     for (const auto& [name, instance] : directory.instances) {
@@ -113,7 +158,7 @@ void InstancesWatch::report() const {
   if (const ErrorCode err = first_error(); err != ErrorCode::ok) return on_error_(err);
   std::vector<InstanceInfo> instances;
   for (const auto& [path, directory] : directories_) {
-    if (directory.err != ErrorCode::ok) continue;
+    if (directory.err != ErrorCode::ok || ownership_.owner.hides(path)) continue;
     for (const auto& [name, instance] : directory.instances) {
       if (instance.err == ErrorCode::ok && instance.passing) instances.push_back(*instance.passing);
     }

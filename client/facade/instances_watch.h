@@ -1,5 +1,6 @@
 // InstancesWatch follows the passing instances of one service, with a watch on the base, on each spelling of
 // the service's name, and on each instance. A TreeCache would report neither a denied read nor an outage.
+// While the name has another spelling, it also reads the directories' ACLs (protocol/services/name_owner.h).
 //
 // Invariant: a listing is reported only when every instance in it has been read. So if an instance starts
 // before its predecessor stops, the service does not appear empty while the new node is being read.
@@ -17,6 +18,7 @@
 #include <vector>
 
 #include "client/recipes/watch.h"
+#include "protocol/services/name_owner.h"
 
 namespace paddock::facade {
 
@@ -46,9 +48,17 @@ class InstancesWatch : public std::enable_shared_from_this<InstancesWatch> {
     std::optional<recipes::ChildrenWatch> watch;
   };
 
+  struct Ownership : Reading {
+    services::NameOwner owner;
+    Names directories;       // as service_directories() returns them
+    bool has_first = false;  // whether the first of them exists
+    std::optional<recipes::Background> reader;
+  };
+
   recipes::OnWatchError error_handler(Reading& reading);
   void record(Reading& reading, ErrorCode err);
   void follow_directories(const Names& services);
+  void follow_owner(const Names& directories, bool has_first);
   void follow_instances(const std::string& path, Directory& directory);
   bool is_complete() const;
   ErrorCode first_error() const;
@@ -60,6 +70,7 @@ class InstancesWatch : public std::enable_shared_from_this<InstancesWatch> {
   const Tell tell_;
   const recipes::OnWatchError on_error_;
   Reading base_;
+  Ownership ownership_;
   std::map<std::string, Directory> directories_;
   std::optional<recipes::ChildrenWatch> base_watch_;
   bool is_update_posted_ = false;

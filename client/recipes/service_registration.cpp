@@ -5,7 +5,9 @@
 #include "client/recipes/cleanup.h"
 #include "client/recipes/naming.h"
 #include "client/recipes/own_node.h"
+#include "client/recipes/service_spellings.h"
 #include "client/recipes/watch_end.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::recipes {
 namespace {
@@ -119,7 +121,13 @@ Async<void> ServiceRegistration::keep(ClientPtr zk, std::string path, NodeOwner 
   const bool yields = owner == NodeOwner::last_registration;
   Succession succession(state->instance.registered_at_ms);
   const auto get = [zk, path] { return zk->async_get(path, false, use_awaitable); };
+  const std::string directory(parent_path(path));
+  const Limits until_stopped(stop);
   while (!stop.stop_requested() && !state->leaving && !zk->ended()) {
+    if (session == 0) {
+      state->name_conflict = co_await find_name_conflict(zk, directory, until_stopped);
+      if (stop.stop_requested() || state->leaving) break;
+    }
     const uint64_t wanted = state->wanted;
     const bool speak = wanted != state->said || session != zk->session_id().value;
     OwnNode node;
@@ -132,7 +140,8 @@ Async<void> ServiceRegistration::keep(ClientPtr zk, std::string path, NodeOwner 
     };
     node.replaces_atomically = true;
     node.changes_version = yields;
-    const ErrorCode err = co_await have_node(zk, node);
+    ErrorCode err = ErrorCode::no_auth;
+    if (state->name_conflict.empty()) err = co_await have_node(zk, node);
     if (err == ErrorCode::ok) {
       session = zk->session_id().value;
       succession.hold(session);

@@ -17,6 +17,8 @@
 //    until then. A change of health is written as by update(). The checks end with unregister().
 // 6. A replaced instance returns when the node is free, with its latest data. NodeOwner selects whether
 //    update() and a new session also take the node back.
+// 7. It creates no service whose name differs only in letter case from that of another, unless everyone may
+//    register in both. Lookups would show only one of them. The error is no_auth.
 //
 // Thread rule: the client's executor.
 #pragma once
@@ -67,6 +69,11 @@ class ServiceRegistration {
     background_.thread().require("ServiceRegistration::is_registered");
     return state_->present;
   }
+  // The cause and the remedy if the latest attempt has failed by invariant 7, or else empty.
+  std::string name_conflict() const {
+    background_.thread().require("ServiceRegistration::name_conflict");
+    return state_->name_conflict;
+  }
   // Waits until it is there. bad_arguments: no JSON for a payload, a name or id that is none of a node, or
   // ServiceType::sequential, which its own maker cannot find again.
   Async<Outcome<Nothing>> registered(Limits limits = {});
@@ -89,6 +96,7 @@ class ServiceRegistration {
     ServiceInstance instance;
     ServiceHealth health{true, {}};
     std::string data;
+    std::string name_conflict;
     uint64_t wanted = 0;  // counts what we have had to say
     uint64_t said = 0;    // so much of it the node has been told
     uint64_t tried = 0;   // of so much the latest attempt knew

@@ -59,6 +59,7 @@ InstancePtr parse_copy(const NodeUpdate& node) {
 }  // namespace
 
 InstancePtr Catalog::Directory::visible(const std::string& id) const {
+  if (is_hidden) return nullptr;
   if (const auto found = instances.find(id); found != instances.end())
     return is_readable ? found->second : nullptr;
   const auto copy = copies.find(id);
@@ -67,7 +68,7 @@ InstancePtr Catalog::Directory::visible(const std::string& id) const {
 
 std::vector<InstancePtr> Catalog::Directory::all_visible() const {
   std::vector<InstancePtr> all;
-  if (exists && !is_readable) return all;
+  if (is_hidden || (exists && !is_readable)) return all;
   auto copy = copies.begin();
   for (const auto& [id, instance] : instances) {
     for (; copy != copies.end() && copy->first <= id; ++copy) {
@@ -77,6 +78,14 @@ std::vector<InstancePtr> Catalog::Directory::all_visible() const {
   }
   for (; copy != copies.end(); ++copy) all.push_back(copy->second);
   return all;
+}
+
+services::NameOwner Catalog::Group::owner() const {
+  services::NameOwner found;
+  for (const auto& [name, directory] : directories) {
+    if (directory.reserved_at) found.add_reserved(name, *directory.reserved_at);
+  }
+  return found;
 }
 
 CatalogChanges Catalog::apply(const UpdateBatch& batch) {
@@ -170,7 +179,7 @@ void Catalog::load(const NodeUpdate& node, CatalogChanges& changes) {
 
 void Catalog::update(const NodeUpdate& node, CatalogChanges& changes) {
   if (node.service.empty()) return update_base(node);
-  if (node.id.empty()) return update_directory(to_lower(node.service), node);
+  if (node.id.empty()) return update_directory(to_lower(node.service), node, changes);
   update_instance(to_lower(node.service), node, changes);
 }
 
@@ -185,10 +194,29 @@ void Catalog::update_base(const NodeUpdate& node) {
 }
 
 Catalog::Directory& Catalog::directory_of(const std::string& key, const std::string& name) {
-  return groups_.try_emplace(key, Group{{}, index_of_unknown_}).first->second.directories[name];
+  Group& group = groups_.try_emplace(key, Group{{}, index_of_unknown_}).first->second;
+  const auto [entry, is_new] = group.directories.try_emplace(name);
+  if (is_new) entry->second.is_hidden = group.owner().hides(name);
+  return entry->second;
 }
 
-void Catalog::update_directory(const std::string& key, const NodeUpdate& node) {
+bool Catalog::hide_other_spellings(Group& group, CatalogChanges& changes) {
+  const services::NameOwner owner = group.owner();
+  bool has_effect = false;
+  for (auto& [name, directory] : group.directories) {
+    const bool is_hidden = owner.hides(name);
+    const bool was_reported = std::exchange(directory.is_reported, is_hidden && directory.is_readable);
+    if (directory.is_reported && !was_reported)
+      changes.skipped.push_back({name, "", "the service " + owner.directory() + " has reserved this name"});
+    if (directory.is_hidden == is_hidden) continue;
+    const bool was_empty = directory.all_visible().empty();
+    directory.is_hidden = is_hidden;
+    has_effect |= was_empty != directory.all_visible().empty();
+  }
+  return has_effect;
+}
+
+void Catalog::update_directory(const std::string& key, const NodeUpdate& node, CatalogChanges& changes) {
   if (node.is_copy) {
     if (node.exists && groups_.contains(key) && node.zxid > index_of(key))
       raise(key, node.zxid, Scope::registration);
@@ -198,11 +226,14 @@ void Catalog::update_directory(const std::string& key, const NodeUpdate& node) {
   const bool was_empty = directory.all_visible().empty();
   directory.exists = node.exists;
   directory.is_readable = node.is_readable;
+  directory.reserved_at.reset();
+  if (node.is_readable && node.is_reserved) directory.reserved_at = node.created_zxid;
   if (!node.exists) {
     counts_.skipped -= std::exchange(directory.skipped, {}).size();
     directory.instances.clear();
   }
-  if (is_base_readable_ && was_empty != directory.all_visible().empty())
+  const bool changes_others = hide_other_spellings(groups_.at(key), changes);
+  if (is_base_readable_ && (changes_others || was_empty != directory.all_visible().empty()))
     raise(key, node.zxid, Scope::directory);
   drop_if_unused(key, node.service);
 }

@@ -15,16 +15,20 @@
 // 3. The indexes do not depend on how the updates are divided into batches.
 // 4. An agent's copy (catalog_paths.h) is visible only while its original does not exist, and is never
 //    healthy. An ACL of the original's directory or of the base hides it too.
+// 5. A directory that has reserved its name hides the instances and copies of all other spellings
+//    (protocol/services/name_owner.h).
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "protocol/services/name_owner.h"
 #include "server/discovery/service.h"
 #include "server/discovery/updates.h"
 
@@ -32,14 +36,14 @@ namespace paddock::catalog {
 
 struct SkippedInstance {
   std::string service;
-  std::string id;
+  std::string id;  // empty: the whole directory
   std::string reason;
 };
 
 struct CatalogChanges {
   bool is_replaced = false;  // by a snapshot
   std::vector<ServiceChange> services;
-  std::vector<SkippedInstance> skipped;  // newly malformed, or malformed for another reason
+  std::vector<SkippedInstance> skipped;  // newly malformed or hidden, or malformed for another reason
 };
 
 struct CatalogCounts {
@@ -79,6 +83,9 @@ class Catalog {
   struct Directory {
     bool exists = false;  // otherwise it is kept for its copies
     bool is_readable = false;
+    std::optional<int64_t> reserved_at;  // its czxid, if it is readable and reserved
+    bool is_hidden = false;              // by another spelling
+    bool is_reported = false;            // as hidden
     std::map<std::string, InstancePtr> instances;  // null: the znode is unreadable or malformed
     std::map<std::string, InstancePtr> copies;
     std::map<std::string, std::string> skipped;  // the reasons, by id
@@ -91,6 +98,8 @@ class Catalog {
   struct Group {
     std::map<std::string, Directory> directories;
     int64_t index = 0;
+
+    services::NameOwner owner() const;
   };
   enum class Scope { health, registration, directory };
 
@@ -100,7 +109,9 @@ class Catalog {
   void load(const NodeUpdate& node, CatalogChanges& changes);
   void update(const NodeUpdate& node, CatalogChanges& changes);
   void update_base(const NodeUpdate& node);
-  void update_directory(const std::string& key, const NodeUpdate& node);
+  void update_directory(const std::string& key, const NodeUpdate& node, CatalogChanges& changes);
+  // Returns true if that hides or reveals an instance.
+  static bool hide_other_spellings(Group& group, CatalogChanges& changes);
   void update_instance(const std::string& key, const NodeUpdate& node, CatalogChanges& changes);
   void drop_if_unused(const std::string& key, const std::string& name);
   // Null if the znode is missing, unreadable or malformed.

@@ -152,9 +152,11 @@ void Feed::add(const Place& place, NodeIndex node, int64_t zxid) {
     const znode::State& state = host_->state();
     const znode::NodeContent content = state.tree().content(node);
     update.created_zxid = content.stat.czxid;
-    update.is_readable =
-        options_.admits_anonymous &&
-        znode::allows(state.acls().list(content.acl), client::kPermRead, znode::kNobody, state.options());
+    const auto lets_anyone = [&](int32_t permission) {
+      return znode::allows(state.acls().list(content.acl), permission, znode::kNobody, state.options());
+    };
+    update.is_readable = options_.admits_anonymous && lets_anyone(client::kPermRead);
+    update.is_reserved = place.id.empty() && !lets_anyone(client::kPermCreate);
     // One byte more than the limit is enough for the parser to refuse it.
     if (update.is_readable && !place.id.empty())
       update.data = content.data.view().substr(0, services::kMaxRecordBytes + 1);

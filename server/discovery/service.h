@@ -31,7 +31,8 @@ struct Instance {
 };
 using InstancePtr = std::shared_ptr<const Instance>;
 
-// The instances of all directories whose names differ only in case. Not empty.
+// The instances of all directories whose names differ only in case, or of the one that has reserved the
+// name. Not empty.
 struct Service {
   std::string name;
   std::vector<InstancePtr> instances;  // by id

@@ -27,6 +27,7 @@ struct NodeUpdate {
   // It is one of the agents' copies (catalog_paths.h), or their directory. The `zxid` of such a directory is
   // not older than the last removal of a copy that was shown. A snapshot has the copies after the originals.
   bool is_copy = false;
+  bool is_reserved = false;  // of a directory, as in protocol/services/name_owner.h
 };
 
 struct ServerAddress {

@@ -183,6 +183,30 @@ class Catalog(AgentCase):
             for path in *paths, "catalog/services", "catalog/nodes", "agent/members":
                 self.wait_equal(lambda path=path: other.ok("GET", path) == port.ok("GET", path), True)
 
+    def test_a_reserved_name_hides_its_other_spellings(self):
+        server = self.start()
+        port, agent, client = Api(server.http_port), self.agent("a"), self.client(auth_data=[("digest", "a:b")])
+        for name, address, tag in (("Web", "10.0.0.1", "other"), ("web", "10.0.0.2", "own")):
+            client.create(f"/services/{name}/{tag}", instance(name, tag, address, payload={"tags": [tag]}), makepath=True)
+
+        def assert_shown(*addresses):
+            for api in (port, agent):
+                for path in ("health/service/web", "health/service/Web?cached"):
+                    self.wait_equal(lambda api=api, path=path: tuple(sorted(one["Service"]["Address"] for one in api.ok("GET", path))), addresses)
+            self.assertEqual(tuple(sorted(resolve(server.dns_port, "Web.service.consul").answers)), addresses)
+            for path in ("catalog/services", "catalog/node/10.0.0.1"):
+                self.assertEqual(agent.ok("GET", path), port.ok("GET", path))
+        assert_shown("10.0.0.1", "10.0.0.2")
+        client.set_acls("/services/web", [make_digest_acl("a", "b", all=True), make_acl("world", "anyone", read=True)])
+        assert_shown("10.0.0.2")
+        server.wait_logged("discovery_instance_skipped path=/services/Web .*web has reserved", PATIENCE_S)
+        agent.register("WEB")
+        self.wait_for("the refusal", lambda: "/services/web has reserved this name" in agent.process.log.read_text(), PATIENCE_S)
+        self.assertIsNone(client.exists("/services/WEB"))
+        agent.ok("PUT", "agent/service/deregister/WEB")
+        client.delete("/services/web", recursive=True)
+        assert_shown("10.0.0.1")
+
     def test_names_that_no_znode_can_have_are_unknown(self):
         self.start()
         agent = self.agent()

@@ -153,6 +153,30 @@ class Profiles(SecureCase):
             with self.shop.register_instance("web", "b", 80):
                 until_instances(states, [InstanceInfo("b", 80)])
 
+    def test_another_spelling_gets_no_traffic_of_a_reserved_service(self):
+        here, there = InstanceInfo("a", 80), InstanceInfo("b", 80)
+        with self.web.register_instance("web", "a", 80), self.web.watch_instances("web") as states:
+            until_instances(states, [here])
+            self.assertRaisesRegex(paddock.NoAuth, "/services/web has reserved this name", self.shop.register_instance, "Web", "b", 80)
+            self.shop.register_instance("web2", "b", 80).close()
+            # As Curator registers.
+            self.shell("--profile", "prod/clients/shop/shop.profile", "-c", "create /services/Web '' world:anyone:cdrwa",
+                       "-c", f"create /services/Web/b '{instance('Web', 'b', 'b', 80).decode()}' world:anyone:r")
+            for name in ("web", "Web"):
+                self.assertEqual((self.web.instances(name), passing(self.http_port, name)), ([here], [here]))
+                with self.web.watch_instances(name) as new:
+                    self.assertEqual(new.next(LIMIT).instances, [here])
+            with self.web.register_instance("web", "c", 80):
+                self.assertEqual(states.next(LIMIT).instances, [here, InstanceInfo("c", 80)])
+            self.set_acl("/services/web", "world:anyone:cdrwa")
+            until_instances(states, [here, there])
+
+    def test_a_new_reserved_service_does_not_displace_an_open_one(self):
+        self.shell("--profile", "prod/admin/admin.profile", "create", "/services/Web")
+        self.assertRaisesRegex(paddock.NoAuth, "would hide /services/Web.*delete that znode", self.web.register_instance, "web", "a", 80)
+        self.shell("--profile", "prod/admin/admin.profile", "delete", "/services/Web")
+        self.web.register_instance("web", "a", 80).close()
+
     def test_a_private_directory_that_hides_an_instance_from_the_ports_is_named(self):
         self.web.create("/services/web")
         with self.assertLogs("paddock", "WARNING") as logged, self.web.register_instance("web", "a", 80):

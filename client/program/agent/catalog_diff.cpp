@@ -38,6 +38,11 @@ void sort_copies(std::vector<catalog::NodeUpdate>& updates) {
 
 }  // namespace
 
+bool CatalogDiff::is_denied(const catalog::CatalogPaths::Place& place, const Node& node) const {
+  const bool is_directory = place.id.empty() && !place.is_copy;
+  return node.is_denied || (is_directory && hidden_.contains(std::string(place.service)));
+}
+
 catalog::NodeUpdate CatalogDiff::update_of(std::string_view path, const Merged& nodes) const {
   const auto place = paths_.locate(path).value_or(catalog::CatalogPaths::Place());
   catalog::NodeUpdate update{std::string(place.service), std::string(place.id)};
@@ -46,7 +51,7 @@ catalog::NodeUpdate CatalogDiff::update_of(std::string_view path, const Merged& 
     const Node& node = *found->second;
     update.zxid = place.id.empty() && !place.is_copy ? node.stat.pzxid : changed_at(place, node.stat);
     update.exists = true;
-    update.is_readable = !node.is_denied;
+    update.is_readable = !is_denied(place, node);
     update.created_zxid = node.stat.czxid;
     update.data = node.data;
     return update;
@@ -68,7 +73,7 @@ catalog::UpdateBatch CatalogDiff::next(const std::vector<const Subtree*>& snapsh
   for (const auto& [path, node] : nodes) {
     const auto place = paths_.locate(path);
     if (!place) continue;
-    const Version version{changed_at(*place, node->stat), node->is_denied};
+    const Version version{changed_at(*place, node->stat), is_denied(*place, *node)};
     const auto known = known_.find(path);
     if (known != known_.end() && known->second == version) continue;
     // A change of an ACL has no zxid that could raise an index.

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +23,9 @@ class CatalogDiff {
   // server has changed since the last call, so zxids may have fallen. Any difference then replaces the
   // catalog.
   catalog::UpdateBatch next(const std::vector<const Subtree*>& snapshot, bool may_be_restored);
+  // From the next snapshot on, the directories with these names count as unreadable. Returns true if that is
+  // a change.
+  bool hide(const std::set<std::string>& services) { return std::exchange(hidden_, services) != services; }
 
  private:
   struct Version {
@@ -31,10 +35,12 @@ class CatalogDiff {
   };
   using Merged = std::map<std::string_view, const Node*>;
 
+  bool is_denied(const catalog::CatalogPaths::Place& place, const Node& node) const;
   catalog::NodeUpdate update_of(std::string_view path, const Merged& nodes) const;
 
   const catalog::CatalogPaths paths_;
   std::map<std::string, Version, std::less<>> known_;
+  std::set<std::string> hidden_;
   bool is_loaded_ = false;
 };
 

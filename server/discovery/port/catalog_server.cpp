@@ -31,7 +31,8 @@ class SkippedInstanceLog {
       return;
     }
     logging::warn("discovery_instance_skipped",
-                  {{"path", fmt::format("{}/{}/{}", base_path_, skipped.service, skipped.id)},
+                  {{"path", fmt::format("{}/{}{}{}", base_path_, skipped.service,
+                                        skipped.id.empty() ? "" : "/", skipped.id)},
                    {"reason", skipped.reason},
                    {"suppressed", std::exchange(suppressed_, 0)}});
   }

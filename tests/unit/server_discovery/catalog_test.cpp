@@ -52,6 +52,36 @@ TEST_CASE("directories whose names differ in case are one service") {
   CHECK(fed.catalog.services().at("web")->name == "web");
 }
 
+TEST_CASE("the oldest reserved directory hides the other spellings of its name") {
+  FedCatalog fed;
+  const auto reserve = [&](const std::string& name, int64_t czxid, bool is_readable = true) {
+    return fed.change({name, "", 0, true, is_readable, czxid, "", false, true});
+  };
+  const auto shown = [&] {
+    std::string ids;
+    if (!fed.catalog.services().contains("web")) return ids;
+    for (const InstancePtr& one : fed.catalog.services().at("web")->instances) ids += one->id;
+    return ids;
+  };
+  fed.put("Web", "1");
+  fed.put("web", "2");
+  CHECK(reserve("web", 20).skipped.at(0).service == "Web");
+  const int64_t index = fed.zxid;
+  CHECK(fed.put("wEb", "3").services.empty());
+  CHECK(fed.copy("WEB", "4").services.empty());
+  CHECK(reserve("wEb", 30).skipped.empty());
+  CHECK((shown() == "2" && fed.catalog.index_of("web") == index));
+  fed.remove("web", "2");
+  CHECK(shown().empty());
+  fed.remove("web");
+  CHECK((shown() == "3" && fed.catalog.index_of("web") == fed.zxid));
+  reserve("Web", 10);
+  CHECK(shown() == "1");
+  reserve("Web", 10, false);
+  reserve("wEb", 30, false);
+  CHECK(shown() == "4");
+}
+
 TEST_CASE("a copy appears as failed only while its original is missing") {
   FedCatalog fed;
   fed.put("web", "2");

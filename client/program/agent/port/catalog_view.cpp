@@ -132,8 +132,8 @@ std::function<void()> CatalogView::query(catalog::Query query, Respond respond) 
 }
 
 void CatalogView::on_names_changed() {
-  if (subject_.kind != SubjectKind::service || (mirrors_.empty() && confirmed_ == requested_)) return;
-  if (!mirrors_.empty()) {
+  if (subject_.kind == SubjectKind::all_nodes || (mirrors_.empty() && confirmed_ == requested_)) return;
+  if (!mirrors_.empty() && subject_.kind == SubjectKind::service) {
     const size_t count = scopes_.size();
     set_scopes(needed_scopes({}));
     if (scopes_.size() < count) changed_at_ = monotonic_now();
@@ -176,8 +176,10 @@ void CatalogView::advance() {
 
 bool CatalogView::take_snapshot() {
   if (read_ && read_->source != connection_.source(subject_.allows_stale)) read_.reset();
-  const bool uses_names = subject_.kind == SubjectKind::service;
-  if (uses_names && !names_.refresh()) return false;
+  if (subject_.kind != SubjectKind::all_nodes) {
+    if (!names_.refresh()) return false;
+    if (diff_.hide(names_.hidden()) && !mirrors_.empty()) changed_at_ = changed_at_.value_or(monotonic_now());
+  }
   Snapshot snapshot;
   if (read_ && !read_->subtrees.empty()) {
     const std::shared_ptr<Read> read = std::exchange(read_, nullptr);
@@ -192,7 +194,7 @@ bool CatalogView::take_snapshot() {
   }
   changed_at_.reset();
   // A mirror does not follow its ancestors, which have the zxid of a service's removal.
-  accept(std::move(snapshot), requested_, uses_names ? &names_.base() : nullptr);
+  accept(std::move(snapshot), requested_, subject_.kind == SubjectKind::service ? &names_.base() : nullptr);
   return true;
 }
 

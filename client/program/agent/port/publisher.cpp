@@ -90,6 +90,8 @@ void Publisher::write(const std::string& id, Done done) {
     if (err == ErrorCode::ok || err == ErrorCode::operation_timeout || err == ErrorCode::no_node) return;
     const auto found = published_.find(id);
     if (found == published_.end() || std::exchange(found->second.reported_error, err) == err) return;
+    if (const std::string conflict = found->second.registration->name_conflict(); !conflict.empty())
+      return client::shell::print_notice(found->second.directory + ": not registered: " + conflict);
     client::shell::print_notice(fmt::format("{}: the server rejects the {}: {}; trying again",
                                             found->second.directory, id == kNodeId ? "node" : "instance",
                                             name_of(err)));

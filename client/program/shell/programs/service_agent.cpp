@@ -24,7 +24,8 @@ constexpr int64_t kInspectEveryMs = 1000;
 // The supervisor reports a command that cannot be run within this time.
 constexpr int64_t kLaunchMs = 100;
 
-std::string registration_error_text(ErrorCode err) {
+std::string registration_error_text(const recipes::ServiceRegistration& registration, ErrorCode err) {
+  if (!registration.name_conflict().empty()) return registration.name_conflict();
   if (err == ErrorCode::node_exists) return "another client has registered the same id";
   const std::string_view advice = program_advice(err);
   return std::string(advice.empty() ? name_of(err) : advice);
@@ -97,7 +98,7 @@ class ServiceAgent {
                       connection_failure_details(options_.servers, options_.connection, zk_->last_error())));
     }
     if (zk_->ended()) co_return fail("the server has rejected the login", ErrorCode::auth_failed);
-    if (!registered) co_return fail(registration_error_text(registered.err), registered.err);
+    if (!registered) co_return fail(registration_error_text(*registration_, registered.err), registered.err);
     status_ = "registered";
     report(status_);
     co_return 0;
@@ -140,7 +141,7 @@ class ServiceAgent {
     } else if (registered.timed_out()) {
       co_return;
     } else if (!registered) {
-      status = "not registered: " + registration_error_text(registered.err);
+      status = "not registered: " + registration_error_text(*registration_, registered.err);
       // Two processes with the same id must not replace each other in turn.
       if (registered.err != ErrorCode::node_exists) co_await registration_->update(options_.instance, limits);
     }
