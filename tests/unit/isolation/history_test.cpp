@@ -1,5 +1,7 @@
 // The change history adds no readers. Random changes and history requests with fixed seeds, with and without
 // isolation. Each value is unique, so a search of the response's bytes finds it in any field.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <set>

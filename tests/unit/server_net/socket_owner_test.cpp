@@ -25,7 +25,7 @@ TEST_CASE("the user of a local peer is known while it holds its socket") {
 }
 
 TEST_CASE("the user of an IPv4 peer is known on a port for both IP versions") {
-  const OwnedConnection connection;
+  OwnedConnection connection;
   const auto mapped = [](const Loop::Tcp::endpoint& end) {
     return Loop::Tcp::endpoint(
         boost::asio::ip::make_address_v6(boost::asio::ip::v4_mapped, end.address().to_v4()), end.port());
