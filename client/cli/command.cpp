@@ -16,7 +16,8 @@ const std::vector<FlagSpec>& global_options() {
        "", kAccess},
       {"--output", "FORMAT", "plain, json or table (default: $PADDOCK_OUTPUT, or plain)", "-o", kInherited},
       {"--command", "LINES", "run these commands, one per line", "-c", kRepeated},
-      {"--stop", "", "stop a script at its first failed command"},
+      {"--keep-going", "", "continue a script after any failed command"},
+      {"--stop", "", "stop a script at any failed command, even if its work was already done"},
       {"--connect-timeout", "SECONDS", "how long to try to reach a server (default: 10; wait-ready: 600)",
        "-t"},
       {"--timeout", "MS", "session timeout (default: 30000)", "", kOneDash},
@@ -40,7 +41,7 @@ const std::vector<FlagSpec>& global_options() {
        "read TLS and SASL settings from a properties file of ZooKeeper's Java client", "",
        kAccess | kOneDash},
       {"--zkcli", "",
-       "treat paths, surplus arguments and a script's exit code as Apache's zkCli does; zkCli.sh sets this "
+       "treat paths, surplus arguments and failures in a script as Apache's zkCli does; zkCli.sh sets this "
        "option"},
       {"--waitforconnection", "", "accepted for compatibility with zkCli; paddock always waits", "",
        kOneDash},

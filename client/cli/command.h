@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/base/error_code.h"
+
 // This module only passes them on.
 namespace paddock::client::shell {
 class Shell;
@@ -71,8 +73,11 @@ struct Command {
   std::string_view count_advice = {};  // follows "too many arguments"
   bool (*is_offline_with)(const Arguments&) = nullptr;  // as is_offline, for some arguments
   // Whether it deletes or overwrites a whole subtree of the shell's own ensemble. The shell refuses that if
-  // it may have reached the wrong ensemble (server_conflict.h). Null: never.
+  // it may have reached the wrong tree (server_conflict.h), or if a path ends with a slash. Null: never.
   bool (*destroys)(const Arguments&) = nullptr;
+  // The error which means that its work was already done. A script continues after it, so that the script
+  // can be repeated.
+  ErrorCode already_done = ErrorCode::ok;
 };
 
 struct Family {

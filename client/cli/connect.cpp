@@ -180,12 +180,22 @@ Status Target::take_digest(const Arguments& arguments) {
   const auto login = digest_of(arguments);
   if (!login) return login.fault();
   if (login->empty()) return ok_status();
+  drop_digest();
   connection.digest = *login;
   std::vector<std::string>& words = connection.security_words;
-  const auto earlier = std::find(words.begin(), words.end(), "--digest");
-  if (words.end() - earlier >= 2) words.erase(earlier, earlier + 2);
   words.insert(words.end(), {"--digest", login->substr(0, login->find(':'))});
   return ok_status();
+}
+
+bool Target::has_digest_option() const {
+  return std::ranges::count(connection.security_words, "--digest") > 0;
+}
+
+void Target::drop_digest() {
+  connection.digest.clear();
+  std::vector<std::string>& words = connection.security_words;
+  const auto option = std::find(words.begin(), words.end(), "--digest");
+  if (words.end() - option >= 2) words.erase(option, option + 2);
 }
 
 Result<Target> make_target(const Arguments& options, Warn warn) {

@@ -47,6 +47,10 @@ struct Target {
   Result<std::string> digest_of(const Arguments& arguments) const;
   // Makes that the login of `connection`, if there is one. A fault changes nothing.
   Status take_digest(const Arguments& arguments);
+  // Whether the digest login is that of a --digest, and not a profile's.
+  bool has_digest_option() const;
+  // Removes the digest login.
+  void drop_digest();
 };
 
 // Must be callable from any thread.

@@ -35,8 +35,8 @@ Examples:
 
 A value in SECONDS, MS or DAYS may instead have the unit ms, s, m, h, d or w, as in 5s or 1h30m.
 Results go to standard output. Errors and watch events go to standard error.
-A script continues after a failed command and exits with the code of the last failure. Use --stop to
-exit at the first failure.
+A script stops at a failed command, unless create finds the node or a deletion finds none. It exits
+with the code of the last failure.
 )";
 
 constexpr std::string_view kExitCodeHelp = R"(  0    success

@@ -90,6 +90,8 @@ class Parser {
 
   Invocation parse(const CommandTable& table) {
     if (has_options_) take_options(table);
+    if (line_.options.has("--stop") && line_.options.has("--keep-going"))
+      fail(Scope::global, "--stop and --keep-going exclude each other");
     if (at_end()) return line_;
     const std::string name = words_[next_++].text;
     line_.name = name;
@@ -242,21 +244,39 @@ class Parser {
     return "unknown flag " + name + (hint.empty() ? about_options : hint);
   }
 
-  // An unset variable must not make the next flag a value. The programs have always accepted that.
+  // "-se" or "-n3". Other words, such as the pattern "-draft*", are more likely values.
+  bool is_joined_flags(Scope scope, const std::string& word) const {
+    size_t end = 1;
+    while (end < word.size() && find(scope, std::string{'-', word[end]}) != nullptr) ++end;
+    return word.starts_with('-') && end > 1 && (end == word.size() || has_digit_at(word, end));
+  }
+
+  // After the command, an option of paddock counts even if it is misplaced there.
+  bool is_known_flag(Scope scope, const std::string& word) const {
+    const std::string name = flag_name(word);
+    const bool may_be_global = name.starts_with("--") || name == "-o" || name == "-h";
+    return find(scope, name) != nullptr || (may_be_global && find(Scope::global, name) != nullptr) ||
+           is_joined_flags(scope, word);
+  }
+
+  // An unset variable must not make the next flag a value.
   bool is_value_next(Scope scope, const FlagSpec& flag) const {
-    if (at_end()) return false;
+    if (at_end() || is_next("--")) return false;
     const auto& [text, quoted] = words_[next_];
-    if (scope == Scope::global) return !find(scope, flag_name(text));
-    if (command().is_program) return text != "--" && !is_inherited(text);
-    if (!find_flag(command().flags, flag.name)) return quoted || !text.starts_with('-');
-    return quoted || (text != "--help" && !find_flag(command().flags, text));
+    if (quoted) return true;
+    return &flag == &kDigestFlag ? !text.starts_with('-') : !is_known_flag(scope, text);
   }
 
   void take_value(Scope scope, const FlagSpec& flag, std::string_view spelling) {
     if (flag.value.empty()) return add(scope, flag, "");
     if (is_value_next(scope, flag)) return add(scope, flag, words_[next_++].text);
     if (at_end()) line_.awaited = &flag;
-    fail(scope, fmt::format("{0} needs a value: {0} {1}", spelling, flag.value));
+    // The next word is not repeated, because it may be --digest=USER:PASSWORD.
+    const std::string advice =
+        at_end() || is_next("--")
+            ? ""
+            : fmt::format("; write {}={} if the value looks like an option", flag.name, flag.value);
+    fail(scope, fmt::format("{0} needs a value: {0} {1}{2}", spelling, flag.value, advice));
   }
 
   void assign(Scope scope, const FlagSpec& flag, const std::string& value) {

@@ -282,7 +282,8 @@ ExitCode run_etcd(Shell& shell, const Arguments& arguments) {
   const auto target = parse_connect_string(shell.options().servers);
   if (!target) return shell.wrong_usage(target.fault().message);
   if (!target->chroot.empty())
-    return shell.wrong_usage("-s has a chroot, but an ensemble has only one etcd keyspace");
+    return shell.wrong_usage(
+        "-s has a chroot, but an ensemble has only one etcd keyspace; use -s HOST:PORT/");
   const auto file = open_etcd_snapshot(shell, arguments, arguments.at(1));
   if (shell::interrupt::requested()) return shell.interrupted();
   if (!file) return shell.fail(ExitCode::refused, file.fault().message);

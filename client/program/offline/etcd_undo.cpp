@@ -412,7 +412,8 @@ ExitCode restore_etcd_prefix(Shell& shell, const Arguments& arguments) {
   const auto target = parse_connect_string(shell.options().servers);
   if (!target) return shell.wrong_usage(target.fault().message);
   if (!target->chroot.empty())
-    return shell.wrong_usage("-s has a chroot, but an ensemble has only one etcd keyspace");
+    return shell.wrong_usage(
+        "-s has a chroot, but an ensemble has only one etcd keyspace; use -s HOST:PORT/");
   return PrefixRestore(shell, arguments, target->hosts).run();
 }
 

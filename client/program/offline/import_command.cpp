@@ -40,7 +40,8 @@ class TreeImport {
     if (!shell_.options().servers_given || shell_.options().has_default_servers)
       return shell_.wrong_usage("import: name the source with -s HOST:PORT");
     if (!shell::chroot_of(shell_).empty())
-      return shell_.wrong_usage("import: -s has a chroot, but the import copies the whole tree");
+      return shell_.wrong_usage(
+          "import: -s has a chroot, but the import copies the whole tree; use -s HOST:PORT/");
     recovery::keep_owners(place_);
     if (const Status vacant = store::expect_seedable(store::posix_env(), place_); !vacant)
       return refuse(vacant.fault());

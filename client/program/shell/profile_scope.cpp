@@ -29,21 +29,6 @@ bool is_host_relative(const HostPort& server) {
   return address.is_loopback() || address.is_unspecified();
 }
 
-// Whether each of `servers` is in `known`, by its name, or as an IP address that a known name resolves to.
-bool are_all_among(const std::vector<HostPort>& servers, const std::vector<HostPort>& known) {
-  return std::ranges::all_of(servers, [&](const HostPort& server) {
-    const auto is_same = [&](const HostPort& other) {
-      return other.port == server.port && to_lower(other.host) == to_lower(server.host);
-    };
-    if (std::ranges::any_of(known, is_same)) return true;
-    // Another name could have further addresses, or resolve differently for the connection.
-    boost::system::error_code not_numeric;
-    boost::asio::ip::make_address(server.host, not_numeric);
-    return (!not_numeric || server.host == "localhost") &&
-           same_endpoints(known, {server}).front().has_value();
-  });
-}
-
 // The address in `known` that somebody probably meant who wrote only its host, and so got the default port.
 std::optional<HostPort> meant_without_port(const std::vector<HostPort>& servers,
                                            const std::vector<HostPort>& known) {
@@ -59,13 +44,26 @@ std::optional<HostPort> meant_without_port(const std::vector<HostPort>& servers,
 
 }  // namespace
 
+bool are_all_among(const std::vector<HostPort>& servers, const std::vector<HostPort>& known) {
+  return std::ranges::all_of(servers, [&](const HostPort& server) {
+    const auto is_same = [&](const HostPort& other) {
+      return other.port == server.port && to_lower(other.host) == to_lower(server.host);
+    };
+    if (std::ranges::any_of(known, is_same)) return true;
+    // Another name could have further addresses, or resolve differently for the connection.
+    boost::system::error_code not_numeric;
+    boost::asio::ip::make_address(server.host, not_numeric);
+    return (!not_numeric || server.host == "localhost") &&
+           same_endpoints(known, {server}).front().has_value();
+  });
+}
+
 ProfileScope::ProfileScope(cli::Profile profile, cli::Arguments options)
     : profile_(std::move(profile)),
       options_(std::move(options)),
       own_(cli::make_profile_target(profile_, options_, print_notice)),
-      named_(parse_connect_string(
-                 cli::with_default_host(profile_.settings.text("--server"), [](std::string_view) {}))
-                 ->hosts) {
+      named_(*parse_connect_string(
+          cli::with_default_host(profile_.settings.text("--server"), [](std::string_view) {}))) {
   timeout_ms_ = std::min(
       kWordTimeoutMs, cli::FlagReader(options_).duration_ms("--connect-timeout", kWordTimeoutMs, {1000, 1}));
   options_.set("--profile", "none");
@@ -153,7 +151,7 @@ void ProfileScope::query_members() {
   auto target = cli::make_query_target(profile_, options_);
   if (!target) return;
   target->connection.connect_timeout_ms = timeout_ms_;
-  const auto members = member_addresses(named_, target->connection);
+  const auto members = member_addresses(named_.hosts, target->connection);
   if (!members) return;
   query_ = Query::answered;
   query_transport_ = target->connection.transport;
@@ -179,7 +177,7 @@ bool ProfileScope::can_be_member(const HostPort& address) {
   if (!is_host_relative(address)) return true;
   if (!has_local_server_.has_value())
     has_local_server_ =
-        std::ranges::any_of(named_, [this](const HostPort& server) { return is_on_this_host(server); });
+        std::ranges::any_of(named_.hosts, [this](const HostPort& server) { return is_on_this_host(server); });
   return *has_local_server_;
 }
 

@@ -20,6 +20,9 @@ namespace paddock::client::shell {
 
 struct ServerIdentity;
 
+// Whether each of `servers` is in `known`, by its name, or as an IP address that a known name resolves to.
+bool are_all_among(const std::vector<HostPort>& servers, const std::vector<HostPort>& known);
+
 class ProfileScope {
  public:
   // `options` are those of the command line.
@@ -27,6 +30,9 @@ class ProfileScope {
 
   // The settings with the profile.
   const Result<cli::Target>& own() const { return own_; }
+  // The chroot of the profile's servers, or an empty string.
+  const std::string& chroot() const { return named_.chroot; }
+  bool is_default() const { return profile_.is_default; }
   // The settings for the servers that the shell starts with.
   Result<cli::Target> initial_target(const std::vector<HostPort>& servers);
   // These return `usual`, which has the profile's secrets, or else warn and return settings without them.
@@ -57,8 +63,8 @@ class ProfileScope {
   const cli::Profile profile_;
   cli::Arguments options_;
   const Result<cli::Target> own_;
-  const std::vector<HostPort> named_;
-  std::vector<HostPort> known_ = named_;
+  const ConnectString named_;
+  std::vector<HostPort> known_ = named_.hosts;
   int64_t timeout_ms_ = 0;  // of each step of a query
   Query query_ = Query::none;
   MakeTransport query_transport_;  // valid once a query was answered

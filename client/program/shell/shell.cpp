@@ -6,6 +6,8 @@
 
 #include "client/cli/help.h"
 #include "client/cli/suggestion.h"
+#include "client/program/shell/ensemble/four_letter.h"
+#include "client/program/shell/ensemble/survey.h"
 #include "client/program/shell/input/interrupt.h"
 #include "client/program/shell/input/working_path.h"
 #include "client/program/shell/output/errors.h"
@@ -32,11 +34,21 @@ std::string large_response_text(std::string_view path, const Outcome<Stat>& stat
 
 }  // namespace
 
+void ShellOptions::inherit_chroot() {
+  // To a script for Apache's zkCli, servers without a chroot mean the real root.
+  const bool is_omitted =
+      scope && !scope->chroot().empty() && !zkcli_paths && servers.find('/') == servers.npos;
+  // With a default profile, it is normal to name another ensemble.
+  lacks_chroot = is_omitted && profile.empty() && !scope->is_default();
+  if (is_omitted && !profile.empty()) servers += scope->chroot();
+}
+
 Shell::Shell(ShellOptions options, Output& out, Notices& notices)
     : options_(std::move(options)), out_(out), notices_(notices) {}
 Shell::~Shell() = default;
 
 ExitCode Shell::run_line(std::string_view line) {
+  current_ = {};
   const auto words = split_words(line);
   if (!words) return wrong_usage(words.fault().message);
   if (words->empty() || words->front().text.starts_with('#')) return ExitCode::ok;
@@ -67,10 +79,9 @@ ExitCode Shell::run(const cli::Invocation& line) {
     return fail(ExitCode{command.usage_code},
                 fmt::format("{}: {}\nusage: {}", name, line.error, cli::usage_text(command)));
   }
-  if (!options_.conflict.empty() && command.destroys != nullptr && command.destroys(line.arguments)) {
-    return wrong_usage(
-        fmt::format("{}: nothing was changed, because PADDOCK_PROFILE and PADDOCK_SERVER disagree. {}", name,
-                    kConflictAdvice));
+  current_ = {&command, command.destroys != nullptr && command.destroys(line.arguments)};
+  if (current_.destroys) {
+    if (const ExitCode code = check_tree_is_certain(name); code != ExitCode::ok) return code;
   }
   if (command.is_program) return command.run(*this, line.arguments);
   Arguments arguments = line.arguments;
@@ -81,6 +92,19 @@ ExitCode Shell::run(const cli::Invocation& line) {
     if (const ExitCode code = resolve_paths(command, arguments); code != ExitCode::ok) return code;
   }
   return run(command, arguments);
+}
+
+ExitCode Shell::check_tree_is_certain(std::string_view name) {
+  if (!options_.conflict.empty()) {
+    return wrong_usage(
+        fmt::format("{}: nothing was changed, because PADDOCK_PROFILE and PADDOCK_SERVER disagree. {}", name,
+                    kConflictAdvice));
+  }
+  if (!options_.lacks_chroot) return ExitCode::ok;
+  return wrong_usage(
+      fmt::format("{0}: nothing was changed, because the profile has the chroot {1}, but does not apply to "
+                  "{2}. Write {2}{1} for that chroot, or {2}/ for the real root",
+                  name, options_.scope->chroot(), options_.servers));
 }
 
 ExitCode Shell::stay_logged_in(const Arguments& arguments) {
@@ -105,6 +129,7 @@ ExitCode Shell::resolve_paths(const Command& command, Arguments& arguments) {
 }
 
 ExitCode Shell::check_path(std::string_view typed, PathUse use) {
+  if (use == PathUse::change && current_.destroys) use = PathUse::destroy;
   const Status valid = options_.zkcli_paths ? check_zookeeper_path(typed, use) : check_shell_path(typed, use);
   // Apache's zkCli exits with 1 for an invalid path.
   return valid ? ExitCode::ok
@@ -154,15 +179,64 @@ Result<cli::Target> Shell::target_for(const std::vector<HostPort>& servers, cons
   return scope->client_target(servers, usual);
 }
 
+bool Shell::is_ensemble_of(const cli::Target& known, const std::vector<HostPort>& servers) const {
+  if (!known.profile.empty()) return options_.scope->covers(servers);
+  const auto given = parse_connect_string(known.servers);
+  if (!given) return false;
+  std::vector<HostPort> members = given->hosts;
+  if (are_all_among(servers, members)) return true;
+  ConnectionOptions query = known.connection;
+  query.connect_timeout_ms = std::min(query.connect_timeout_ms, kWordTimeoutMs);
+  if (const auto reported = member_addresses(given->hosts, query))
+    members.insert(members.end(), reported->begin(), reported->end());
+  return are_all_among(servers, members);
+}
+
+// A digest login reveals the password to the server.
+Result<cli::Target> Shell::target_for_named(const std::vector<HostPort>& servers, std::string_view advice,
+                                            const cli::Target& usual) const {
+  auto target = target_for(servers, usual);
+  if (!target) return target;
+  // `paddock --digest super drain HOST` has no other server.
+  const bool starts_there = options_.single_command && !options_.servers_given &&
+                            current_.command != nullptr && !current_.command->needs_session;
+  if (starts_there) return target;
+  const auto has_login_for_them = [&](const cli::Target& known) {
+    return known.has_digest_option() && is_ensemble_of(known, servers);
+  };
+  if (has_login_for_them(usual)) return target;
+  const bool has_moved = usual.servers != initial_target_.servers;
+  if (has_moved && has_login_for_them(initial_target_)) return initial_target_;
+  if (!target->has_digest_option()) return target;
+  target->drop_digest();
+  if (!advice.empty()) {
+    print_notice(fmt::format(
+        "warning: connecting to {} without the login of --digest, which is for other servers. To log in "
+        "there, {}",
+        to_string(servers.front()), advice));
+  }
+  return target;
+}
+
+Status Shell::take_login(const std::string& user, cli::Target& target) const {
+  const std::string& login = options_.connection.digest;
+  const bool is_given =
+      options_.has_digest_option() && login != options_.profile_login && login.starts_with(user + ':');
+  Arguments arguments;
+  arguments.add(kDigestFlag.name, is_given ? login : user);
+  return target.take_digest(arguments);
+}
+
 ExitCode Shell::connect(std::string servers, const Arguments& arguments) {
   servers = cli::with_default_host(servers, print_notice);
   const auto parsed = parse_connect_string(servers.empty() ? options_.servers : servers);
   if (!parsed) return wrong_usage(parsed.fault().message);
   ShellOptions next = options_;
   if (!servers.empty()) {
-    // A digest login reveals the password to the server.
     if (servers != options_.servers) {
-      const auto target = target_for(parsed->hosts, initial_target_);
+      const bool logs_in = arguments.has(kDigestFlag.name);
+      const auto target =
+          target_for_named(parsed->hosts, logs_in ? "" : "use connect --digest USER", initial_target_);
       if (!target) return wrong_usage(target.fault().message);
       static_cast<cli::Target&>(next) = *target;
     }
@@ -170,13 +244,14 @@ ExitCode Shell::connect(std::string servers, const Arguments& arguments) {
     next.servers_given = true;
     next.has_default_servers = false;
     next.conflict.clear();
+    next.inherit_chroot();
   }
   if (const Status taken = next.take_digest(arguments); !taken) return wrong_usage(taken.fault().message);
   connection_.reset();
   options_ = std::move(next);
   closed_by_user_ = false;
   connection_ = std::make_unique<Connection>(
-      *parsed, options_.connection, [this](const Event& e) { on_event(e); },
+      *parse_connect_string(options_.servers), options_.connection, [this](const Event& e) { on_event(e); },
       [this](SessionState before, SessionState now) { on_state(before, now); });
   if (const auto connected = connection_->wait_connected_or_diagnose(); !connected) {
     const ExitCode why = connection_->why_unconnected();
@@ -247,6 +322,7 @@ ExitCode Shell::interrupted() {
 ExitCode Shell::refuse(ErrorCode err, std::string_view path, std::string_view advice) {
   if (interrupt::requested()) return interrupted();
   const ExitCode code = exit_code_of(err);
+  current_.was_already_done = current_.command != nullptr && err == current_.command->already_done;
   const bool is_node = path.starts_with('/');
   ErrorReport report{static_cast<int>(code), error_text(err, path), err, std::string(is_node ? path : "")};
   const bool is_unseen = connection_ && (err == ErrorCode::no_node || err == ErrorCode::no_auth);
@@ -298,9 +374,10 @@ std::string Shell::missing_chroot() {
   return connection_->exists("/").err == ErrorCode::no_node ? servers->chroot : std::string();
 }
 
-void Shell::redirect_events(std::function<void(const Event&)> listener) {
+void Shell::redirect_events(std::function<void(const Event&)> listener, std::function<void()> on_loss) {
   const std::scoped_lock guard(events_lock_);
   event_listener_ = std::move(listener);
+  loss_listener_ = std::move(on_loss);
 }
 
 void Shell::print_events(bool on) {
@@ -322,18 +399,20 @@ void Shell::on_event(const Event& event) {
 }
 
 void Shell::on_state(SessionState before, SessionState now) {
+  const std::scoped_lock guard(events_lock_);
   const bool was_connected = before == SessionState::connected;
   if (now == SessionState::expired) {
     tell_state("The session has expired: its ephemeral nodes and watches are gone\n");
   } else if (was_connected && now != before && now != SessionState::closed) {
     tell_state("The connection is lost; looking for a server\n");
+    if (loss_listener_) loss_listener_();
   } else if (!was_connected && now == SessionState::connected) {
-    tell_state("Connected again; changes made while disconnected produce no events\n");
+    tell_state(event_listener_ ? "Connected again\n"
+                               : "Connected again; changes made while disconnected produce no events\n");
   }
 }
 
 void Shell::tell_state(std::string_view text) {
-  const std::scoped_lock guard(events_lock_);
   event_listener_ ? notices_.tell(text) : notices_.tell_at_prompt(text);
 }
 

@@ -34,6 +34,10 @@ struct ShellOptions : cli::Target {
   std::shared_ptr<ProfileScope> scope = nullptr;
   bool has_default_servers = false;  // only the default profile names `servers`
   std::string conflict = {};         // about `servers`, see server_conflict.h; empty: none
+  bool lacks_chroot = false;          // the selected profile has one, but does not apply to `servers`
+
+  // Appends the profile's chroot to `servers`, unless they have their own, or "/" for the real root.
+  void inherit_chroot();
 };
 
 class Shell {
@@ -47,6 +51,8 @@ class Shell {
   // Requires: it names a command.
   ExitCode run(const cli::Invocation& line);
   bool quitting() const { return quitting_; }
+  // Whether the last line failed with its command's Command::already_done.
+  bool was_already_done() const { return current_.was_already_done; }
   std::string prompt() const;
   // Names of a node's children for completion; empty without a connection.
   std::vector<std::string> children_of(const std::string& path);
@@ -69,11 +75,18 @@ class Shell {
   // Requires: the command needs a session.
   Connection& zk() { return *connection_; }
   const ShellOptions& options() const { return options_; }
-  // How to connect to other servers than those of options(). Every address that a user gives must pass
-  // through here, because options() may hold the secrets of a profile.
+  // How to connect to some servers of the ensemble of options().
   Result<cli::Target> target_for(const std::vector<HostPort>& servers) const {
     return target_for(servers, options_);
   }
+  // How to connect to servers that the user names. Every such address must pass through here, because
+  // options() may hold the secrets of a profile, or the password of --digest. If that password is withheld,
+  // it prints a warning with `advice`, unless that is empty.
+  Result<cli::Target> target_for_named(const std::vector<HostPort>& servers, std::string_view advice) const {
+    return target_for_named(servers, advice, options_);
+  }
+  // Gives `target` the digest login of `user`, with the password of --digest if that names the same user.
+  Status take_login(const std::string& user, cli::Target& target) const;
   // Whether options() may be used for a member that its servers report. Every such address must pass through
   // here.
   bool admit_member(const HostPort& address) const {
@@ -87,8 +100,9 @@ class Shell {
   ExitCode log_in(const Arguments& arguments) { return log_in(arguments, options_, zk()); }
   ExitCode log_in(const Arguments& arguments, const cli::Target& target, Connection& session);
   void close();
-  // Where events go instead of to the notices, or nothing for there. Called on the connection's thread.
-  void redirect_events(std::function<void(const Event&)> listener);
+  // Where events go instead of to the notices, or nothing for there, and who learns of a lost connection.
+  // Both are called on the connection's thread.
+  void redirect_events(std::function<void(const Event&)> listener, std::function<void()> on_loss = nullptr);
   void print_events(bool on);
   bool prints_events();
 
@@ -100,7 +114,8 @@ class Shell {
   std::string resolve(std::string_view typed) const;
   // As resolve(), for a node to create. A sequential node may have an empty name: "/queue/".
   std::string resolve_new(std::string_view typed, bool sequential) const;
-  // Reports a path that must not be used in this way (path_rules.h).
+  // Reports a path that must not be used in this way (path_rules.h). For a command that destroys, every
+  // change counts as PathUse::destroy.
   ExitCode check_path(std::string_view typed, PathUse use);
   // A command as the user can run it next: at this prompt, or in the system's shell with this session's
   // options.
@@ -116,8 +131,21 @@ class Shell {
   IsolationAdvice& isolation_advice() { return isolation_advice_; }
 
  private:
+  // About the command that runs, or that ran last.
+  struct CurrentCommand {
+    const Command* command = nullptr;
+    bool destroys = false;
+    bool was_already_done = false;
+  };
+
   // Returns `usual`, unless the profile applies to only one of it and `servers`.
   Result<cli::Target> target_for(const std::vector<HostPort>& servers, const cli::Target& usual) const;
+  Result<cli::Target> target_for_named(const std::vector<HostPort>& servers, std::string_view advice,
+                                       const cli::Target& usual) const;
+  // Whether `servers` are those of `known`, or members that those report.
+  bool is_ensemble_of(const cli::Target& known, const std::vector<HostPort>& servers) const;
+  // Reports why a command that destroys may have reached another tree than the user means.
+  ExitCode check_tree_is_certain(std::string_view name);
   ExitCode run(const Command& command, const Arguments& arguments);
   // Applies --digest for as long as the connect string stays the same.
   ExitCode stay_logged_in(const Arguments& arguments);
@@ -129,6 +157,7 @@ class Shell {
   void on_event(const Event& event);
   void on_state(SessionState before, SessionState now);
   // At the prompt and to who follows events; other commands say themselves what becomes of them.
+  // Requires: events_lock_ is held.
   void tell_state(std::string_view text);
 
   ShellOptions options_;
@@ -138,6 +167,7 @@ class Shell {
   std::string here_ = "/";
   std::string before_ = "/";
   std::vector<std::string> history_;
+  CurrentCommand current_;
   bool quitting_ = false;
   bool closed_by_user_ = false;
   IsolationAdvice isolation_advice_;
@@ -146,6 +176,7 @@ class Shell {
   std::mutex events_lock_;
   // Protected by events_lock_
   std::function<void(const Event&)> event_listener_;
+  std::function<void()> loss_listener_;
   bool events_wanted_ = true;
 
   std::unique_ptr<Connection> connection_;  // last: its thread uses what stands above

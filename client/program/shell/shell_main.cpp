@@ -90,6 +90,7 @@ Result<ShellOptions> shell_options_of(const cli::Invocation& line,
   const Arguments& given = line.options;
   ShellOptions options = *connecting;
   options.zkcli_paths = given.has("--zkcli");
+  options.inherit_chroot();
   options.is_lenient = cli::is_lenient(given);
   options.single_command = line.name.has_value();
   options.interactive =
@@ -103,6 +104,14 @@ Result<ShellOptions> shell_options_of(const cli::Invocation& line,
   return options;
 }
 
+StopAt stop_rule_of(const Arguments& options) {
+  if (options.has("--stop")) return StopAt::any;
+  // A person who types `paddock | tee log` gets no prompt, but runs no script either.
+  const bool is_typed = !options.has("--command") && ::isatty(STDIN_FILENO) != 0;
+  return is_typed || options.has("--keep-going") || options.has("--zkcli") ? StopAt::none
+                                                                           : StopAt::unfinished;
+}
+
 ExitCode run_shell(const cli::Invocation& line, ShellOptions options, Format format) {
   if (line.command == nullptr || !line.command->is_program) interrupt::install();
   if (!options.conflict.empty())
@@ -110,10 +119,10 @@ ExitCode run_shell(const cli::Invocation& line, ShellOptions options, Format for
   Output out = standard_output(format);
   Notices notices;
   Shell shell(std::move(options), out, notices);
-  const ScriptOptions script_options{line.options.has("--stop")};
-  if (line.options.has("--command")) return run_scripts(shell, line.options.all("--command"), script_options);
+  const StopAt stop = stop_rule_of(line.options);
+  if (line.options.has("--command")) return run_scripts(shell, line.options.all("--command"), stop);
   if (line.name) return run_command(shell, line);
-  return shell.options().interactive ? run_prompt(shell, notices) : run_input(shell, script_options);
+  return shell.options().interactive ? run_prompt(shell, notices) : run_input(shell, stop);
 }
 
 std::vector<std::string> children_for_completion(cli::Invocation line, const std::string& path) {

@@ -256,7 +256,7 @@ ExitCode find_admin_port(Shell& shell, const Arguments& arguments, AdminUse use,
   if (!servers) return shell.wrong_usage(servers.fault().message);
   if (!servers->chroot.empty()) {
     return shell.wrong_usage(fmt::format(
-        "A backup covers the whole tree, not only the chroot {}; remove it from --server", servers->chroot));
+        "A backup covers the whole tree, not only the chroot {}; use -s HOST:PORT/", servers->chroot));
   }
   AdminDiscovery discovery(shell, port, servers->hosts);
   const bool has_flag = arguments.has(kAdminFlag.name);

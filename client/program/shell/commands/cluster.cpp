@@ -7,6 +7,7 @@
 #include "client/program/shell/output/json_forms.h"
 #include "client/program/shell/output/text_forms.h"
 #include "client/program/shell/shell.h"
+#include "client/program/shell/trees/zk_past.h"
 #include "protocol/base/text.h"
 #include "protocol/jute/codec.h"
 #include "protocol/membership/membership_lines.h"
@@ -37,8 +38,8 @@ void show_config(Shell& shell, std::string_view head, const NodeData& node, bool
 
 ExitCode config(Shell& shell, const Arguments& arguments) {
   const bool watch = arguments.has("-w");
-  const bool chrooted = shell.options().servers.find('/') != std::string::npos;
-  if (watch && chrooted) return shell.wrong_usage("config: -w needs a connection without a chroot");
+  if (watch && !chroot_of(shell).empty())
+    return shell.wrong_usage("config: -w needs a connection without a chroot; use -s HOST:PORT/");
   const auto node = watch ? shell.zk().get(kConfigPath, true) : read_config(shell);
   if (!node) return shell.refuse(node.err, kConfigPath);
   if (!arguments.has("-c")) {

@@ -240,8 +240,10 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
 }
 
 ExitCode copy_command(Shell& shell, const Arguments& arguments, bool recursive, tree::Policy policy) {
-  if (const ExitCode code = check_places(shell, arguments, PathUse::change); code != ExitCode::ok)
-    return code;
+  // Command::destroys covers only the trees of the shell's own ensemble.
+  const bool replaces_remote = recursive && policy.overwrites && arguments.at(1).starts_with("zk://");
+  const PathUse use = replaces_remote ? PathUse::destroy : PathUse::change;
+  if (const ExitCode code = check_places(shell, arguments, use); code != ExitCode::ok) return code;
   const auto from = Place::parse(arguments.at(0), shell.here());
   if (!from) return shell.wrong_usage(from.fault().message);
   auto to = Place::parse(arguments.at(1), shell.here());

@@ -183,6 +183,7 @@ Command create_command() {
       .run = run_create,
       .places = true,
       .count_advice = kQuoteAdvice,
+      .already_done = ErrorCode::node_exists,
   };
 }
 

@@ -30,8 +30,8 @@ std::optional<int64_t> current_restore_point(Shell& shell, const std::string& pa
   return view.value.zxid;
 }
 
-// `paths` has every child before its parent. `deleted` counts the deletions, also if some fail.
-ExitCode delete_nodes(Shell& shell, const std::vector<std::string>& paths, size_t& deleted) {
+// `paths` has every child before its parent.
+ExitCode delete_nodes(Shell& shell, const std::vector<std::string>& paths) {
   Progress progress("deleted", paths.size());
   for (size_t first = 0; first < paths.size(); first += kDeletionsPerStep) {
     const size_t end = std::min(first + kDeletionsPerStep, paths.size());
@@ -41,7 +41,6 @@ ExitCode delete_nodes(Shell& shell, const std::vector<std::string>& paths, size_
         shell.zk().call_each<Nothing>(step.size(), [step](Client& client, size_t i, Callback<Nothing> done) {
           client.remove(step[i], -1, std::move(done));
         });
-    for (const auto& outcome : outcomes) deleted += outcome ? 1 : 0;
     for (size_t i = 0; i < outcomes.size(); ++i) {
       // no_node: another client deleted it first.
       if (!outcomes[i] && outcomes[i].err != ErrorCode::no_node)
@@ -73,22 +72,12 @@ ExitCode delete_subtree(Shell& shell, std::string_view command, const std::strin
   std::vector<std::string> paths;
   if (const auto error = list_paths(shell.zk(), path, paths)) return report_error(shell, error);
   std::reverse(paths.begin(), paths.end());
-  // "/app/$NAME" with an unset variable ends with a slash.
-  const bool may_be_accident = typed.ends_with('/');
-  const auto point = may_be_accident ? current_restore_point(shell, path) : std::nullopt;
-  size_t deleted = 0;
-  const ExitCode code = delete_nodes(shell, paths, deleted);
-  if (may_be_accident && deleted > 0) {
-    shell.complain(fmt::format("{}: deleted {}; a path that ends with a slash means {} itself", command,
-                               node_count_text(deleted), path));
-    explain_restore(shell, path, point);
-  }
-  return code;
+  return delete_nodes(shell, paths);
 }
 
 ExitCode run_deleteall(Shell& shell, const Arguments& arguments) {
   const std::string& typed = arguments.at(0);
-  if (const ExitCode code = shell.check_path(typed, PathUse::change); code != ExitCode::ok) return code;
+  if (const ExitCode code = shell.check_path(typed, PathUse::destroy); code != ExitCode::ok) return code;
   // The value is unused, but "-backup" must not pass as "-b ackup".
   if (const auto batch = arguments.number("-b"); !batch) return shell.wrong_usage(batch.fault().message);
   return delete_subtree(shell, "deleteall", typed);
@@ -96,7 +85,7 @@ ExitCode run_deleteall(Shell& shell, const Arguments& arguments) {
 
 ExitCode run_delete(Shell& shell, const Arguments& arguments) {
   const std::string& typed = arguments.at(0);
-  if (const ExitCode code = shell.check_path(typed, PathUse::change); code != ExitCode::ok) return code;
+  if (const ExitCode code = shell.check_path(typed, PathUse::destroy); code != ExitCode::ok) return code;
   if (arguments.has("-r")) {
     // The children would be gone by the time that the server rejects the version.
     if (arguments.has("-v")) return shell.wrong_usage("delete: -r and -v exclude each other");
@@ -157,6 +146,7 @@ Command delete_command() {
       .places = true,
       .also = "rm",
       .destroys = [](const Arguments& given) { return given.has("-r"); },
+      .already_done = ErrorCode::no_node,
   };
 }
 
@@ -173,6 +163,7 @@ Command deleteall_command() {
       .places = true,
       .also = "rmr",
       .destroys = [](const Arguments&) { return true; },
+      .already_done = ErrorCode::no_node,
   };
 }
 

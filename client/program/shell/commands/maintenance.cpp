@@ -85,7 +85,7 @@ ExitCode check_remaining_voters(Shell& shell, const HostPort& server, const std:
   // A probe starts within 5 s, and fails within another 5 s.
   constexpr int64_t kProbePatienceMs = 12'000;
   constexpr auto kSurveyInterval = std::chrono::milliseconds(500);
-  const auto target = shell.target_for({server});
+  const auto target = shell.target_for_named({server}, "");
   if (!target) return shell.wrong_usage(target.fault().message);
   ShellOptions options = shell.options();
   static_cast<cli::Target&>(options) = *target;
@@ -140,7 +140,7 @@ ExitCode drain(Shell& shell, const Arguments& arguments) {
   if (!patience_ms) return shell.wrong_usage(patience_ms.fault().message);
   if (!server) return ExitCode::usage;
   Attendance attendance(shell, *server);
-  if (const ExitCode code = attendance.begin(arguments); code != ExitCode::ok) return code;
+  if (const ExitCode code = attendance.begin_named(arguments); code != ExitCode::ok) return code;
   // A lack of permission, or a server without this command, is reported before the state of the ensemble.
   const auto before = attendance.ask(MaintenanceTask::report);
   if (!before && before.err != ErrorCode::connection_loss) return attendance.refuse(before.err);
@@ -175,7 +175,7 @@ ExitCode undrain(Shell& shell, const Arguments& arguments) {
   const auto server = server_in(shell, arguments.at(0));
   if (!server) return ExitCode::usage;
   Attendance attendance(shell, *server);
-  if (const ExitCode code = attendance.begin(arguments); code != ExitCode::ok) return code;
+  if (const ExitCode code = attendance.begin_named(arguments); code != ExitCode::ok) return code;
   const auto now = attendance.ask(MaintenanceTask::undrain);
   if (!now) return attendance.refuse(now.err);
   shell.out().show(attendance.name() + " takes clients", {{"server", attendance.name()}, {"drained", false}});

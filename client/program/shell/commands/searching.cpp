@@ -27,8 +27,6 @@ ExitCode check_find_path(Shell& shell, const Arguments& arguments) {
   if (const ExitCode code = shell.check_path(typed, PathUse::change); code != ExitCode::ok) return code;
   if (shell.resolve(typed) == "/")
     return shell.wrong_usage("find: will not delete in the whole tree; name a node below /");
-  if (typed.ends_with('/'))
-    return shell.wrong_usage("find: with -delete, write the path without a final slash");
   return ExitCode::ok;
 }
 

@@ -110,8 +110,8 @@ ExitCode multi(Shell& shell, const Arguments& arguments) {
     auto op = parse_operation(part);
     if (!op) return shell.wrong_usage("multi: " + op.fault().message);
     const bool sequential = is_sequential(op->create.mode);
-    const ExitCode checked =
-        shell.check_path(op->path, sequential ? PathUse::create_sequential : PathUse::change);
+    const PathUse use = op->type == OpCode::remove ? PathUse::destroy : PathUse::change;
+    const ExitCode checked = shell.check_path(op->path, sequential ? PathUse::create_sequential : use);
     if (checked != ExitCode::ok) return checked;
     op->path = shell.resolve_new(op->path, sequential);
     ops.push_back(std::move(op).value());

@@ -67,7 +67,7 @@ class ReadyWait {
 };
 
 Status ReadyWait::add(const HostPort& server) {
-  auto target = shell_.target_for({server});
+  auto target = shell_.target_for_named({server}, "name it with -s");
   if (!target) return target.fault();
   target->connection.connect_timeout_ms = timeout_ms_;
   Waited& added = servers_.emplace_back(io_, server, target->connection);

@@ -1,11 +1,10 @@
 // watch, addWatch, removewatches and printwatches: what reports changes.
 #include <cstdio>
-#include <deque>
 
+#include "client/program/shell/commands/event_feed.h"
 #include "client/program/shell/commands/following.h"
 #include "client/program/shell/input/interrupt.h"
 #include "client/program/shell/output/json_forms.h"
-#include "client/program/shell/output/standard_output.h"
 #include "client/program/shell/output/text_forms.h"
 #include "client/program/shell/shell.h"
 #include "client/program/shell/trees/etcd_paths.h"
@@ -49,62 +48,32 @@ ExitCode add_watch(Shell& shell, const Arguments& arguments) {
   return ExitCode::ok;
 }
 
-// Events on their way from the connection's thread to the command's.
-class Arrivals {
- public:
-  explicit Arrivals(Shell& shell) : shell_(shell) {
-    shell_.redirect_events([this](const Event& event) {
-      const std::scoped_lock guard(lock_);
-      events_.push_back(event);
-      shell_.zk().notify();
-    });
-  }
-  ~Arrivals() { shell_.redirect_events(nullptr); }
-  Arrivals(const Arrivals&) = delete;
-  Arrivals& operator=(const Arrivals&) = delete;
-
-  // Nothing: interrupted, or the session has ended. `for_reader`: or nobody reads what we print.
-  std::optional<Event> next(bool for_reader) {
-    shell_.zk().wait_until([this, for_reader] {
-      if (for_reader && nobody_reads_output()) interrupt::request();
-      const std::scoped_lock guard(lock_);
-      return !events_.empty();
-    });
-    const std::scoped_lock guard(lock_);
-    if (events_.empty()) return std::nullopt;
-    Event event = std::move(events_.front());
-    events_.pop_front();
-    return event;
-  }
-
- private:
-  Shell& shell_;
-  std::mutex lock_;
-  std::deque<Event> events_;  // protected by lock_
-};
+std::string_view watch_event_name(const Event& event) {
+  return event.type == kResyncEvent ? "Resync" : event_name(event.type);
+}
 
 // At once, so in a table without columns: nobody knows how wide the next ones are.
 void show_event(Shell& shell, const Event& event) {
-  const std::string text = fmt::format("{} {}", event_name(event.type), event.path);
+  const std::string text = fmt::format("{} {}", watch_event_name(event), event.path);
   if (shell.out().format() == Format::table) {
     shell.out().raw(text + '\n');
   } else {
     shell.out().row(
         text,
-        {{"event", event_name(event.type)}, {"path", event.path}, {"zxid", hex_text(event.zxid.value)}});
+        {{"event", watch_event_name(event)}, {"path", event.path}, {"zxid", hex_text(event.zxid.value)}});
   }
   std::fflush(stdout);
 }
 
 // Up to `limit` events. False: the session has ended.
-bool follow(Shell& shell, Arrivals& arrivals, int64_t limit, const std::string& command) {
+bool follow(Shell& shell, EventFeed& feed, int64_t limit, const std::string& command) {
   for (int64_t seen = 0; seen < limit; ++seen) {
-    const auto event = arrivals.next(command.empty());
+    const auto event = feed.next(command.empty());
     if (!event) return interrupt::requested();
     if (command.empty()) {
       show_event(shell, *event);
     } else {
-      run_for_event(shell, event_name(event->type), event->path, event->zxid.value, command);
+      run_for_event(shell, watch_event_name(*event), event->path, event->zxid.value, command);
     }
   }
   return true;
@@ -124,11 +93,11 @@ ExitCode watch(Shell& shell, const Arguments& arguments) {
   }
   if (const ExitCode code = check_watchable(shell, path); code != ExitCode::ok) return code;
   note_walk_lacks_etcd(shell, path);
-  Arrivals arrivals(shell);
+  EventFeed feed(shell, path, mode.value());
   if (const auto added = add(shell, path, mode.value()); !added) return shell.refuse(added.err, path);
   shell.complain(fmt::format("Watching {}; Ctrl-C ends it", path));
   warn_if_unreadable(shell, path);
-  if (!follow(shell, arrivals, most, arguments.text("--exec"))) {
+  if (!follow(shell, feed, most, arguments.text("--exec"))) {
     return shell.fail(ExitCode::unreachable, "watch: the session has ended, or no server could be reached");
   }
   interrupt::clear();  // it was the way to end this
@@ -182,6 +151,8 @@ Family watching_commands() {
                .most = 1,
                .run = watch,
                .only_reads = true,
+               .details = "After a reconnection, it reads the missed events from the change history. If it\n"
+                          "cannot, it reports the event Resync for PATH. Read the subtree again then.",
            },
            {
                .name = "addWatch",

@@ -11,7 +11,15 @@ Attendance::Attendance(Shell& shell, std::vector<HostPort> servers)
     : shell_(shell), servers_(std::move(servers)) {}
 
 ExitCode Attendance::begin(const Arguments& arguments) {
-  auto target = shell_.target_for(servers_);
+  return begin_with(shell_.target_for(servers_), arguments);
+}
+
+ExitCode Attendance::begin_named(const Arguments& arguments) {
+  const char* const advice = arguments.has(kDigestFlag.name) ? "" : "put --digest USER after the command";
+  return begin_with(shell_.target_for_named(servers_, advice), arguments);
+}
+
+ExitCode Attendance::begin_with(Result<cli::Target> target, const Arguments& arguments) {
   if (!target) return shell_.wrong_usage(target.fault().message);
   target->connection.is_operator = true;
   transport_ = target->connection.transport;

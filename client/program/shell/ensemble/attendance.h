@@ -35,6 +35,8 @@ class Attendance {
 
   // Connects, and proves who is asked for by kDigestFlag. The other functions require this call.
   ExitCode begin(const Arguments& arguments);
+  // As begin(), for a server that the user has named, and that may belong to another ensemble.
+  ExitCode begin_named(const Arguments& arguments);
   // connection_loss: nobody answers just now; the connection is looked for by itself.
   Outcome<ServerMaintenance> ask(MaintenanceTask task, int64_t value = 0) {
     return ask_of(*connection_, task, value);
@@ -50,6 +52,8 @@ class Attendance {
   const std::string& name() const { return connection_->servers(); }
 
  private:
+  ExitCode begin_with(Result<cli::Target> target, const Arguments& arguments);
+
   Shell& shell_;
   const std::vector<HostPort> servers_;
   MakeTransport transport_;

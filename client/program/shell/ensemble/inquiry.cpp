@@ -24,7 +24,7 @@ ExitCode Inquiry::begin(const Arguments& arguments, const std::string& server) {
   ExitCode worst = ExitCode::ok;
   for (const HostPort& address : addresses) {
     auto attendance = std::make_unique<Attendance>(shell_, address);
-    const ExitCode code = attendance->begin(arguments);
+    const ExitCode code = server.empty() ? attendance->begin(arguments) : attendance->begin_named(arguments);
     if (code == ExitCode::ok) {
       servers_.push_back(std::move(attendance));
     } else {

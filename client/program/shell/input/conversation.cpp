@@ -33,8 +33,9 @@ bool joins_lines(std::string_view line) {
 }
 
 // With `forgets_failures`, only the last command counts. As in zkCli, `quit` does not count as one.
-ExitCode run_lines(Shell& shell, const LineSource& next, const ScriptOptions& options,
-                   bool forgets_failures) {
+// `may_have_more` must not block.
+ExitCode run_lines(Shell& shell, const LineSource& next, const std::function<bool()>& may_have_more,
+                   StopAt stop, bool forgets_failures) {
   shell.set_line_source(next);
   ExitCode last_failure = ExitCode::ok;
   std::string line;
@@ -46,7 +47,11 @@ ExitCode run_lines(Shell& shell, const LineSource& next, const ScriptOptions& op
     if (forgets_failures && has_command(line) && !shell.quitting()) last_failure = ExitCode::ok;
     if (code == ExitCode::ok) continue;
     last_failure = code;
-    if (options.stop_at_failure || code == ExitCode::interrupted) break;
+    if (stop == StopAt::any || code == ExitCode::interrupted) break;
+    if (stop == StopAt::none || shell.was_already_done()) continue;
+    if (may_have_more())
+      shell.complain("The script stops here. To continue after a failure, use --keep-going");
+    break;
   }
   return interrupt::requested() ? ExitCode::interrupted : last_failure;
 }
@@ -57,23 +62,23 @@ std::string coloured_prompt(const std::string& prompt) {
 
 }  // namespace
 
-ExitCode run_input(Shell& shell, const ScriptOptions& options) {
+ExitCode run_input(Shell& shell, StopAt stop) {
   ScriptReader reader(stdin, shell.options().max_data);
   const ExitCode code = run_lines(
-      shell, [&reader](std::string_view, std::string& line) { return reader.next(line); }, options,
-      shell.options().is_lenient);
+      shell, [&reader](std::string_view, std::string& line) { return reader.next(line); },
+      [] { return true; }, stop, shell.options().is_lenient);
   const auto& fault = reader.fault();
   return fault ? shell.wrong_usage(fault->message) : code;
 }
 
-ExitCode run_scripts(Shell& shell, const std::vector<std::string>& scripts, const ScriptOptions& options) {
+ExitCode run_scripts(Shell& shell, const std::vector<std::string>& scripts, StopAt stop) {
   std::string all;
   for (const std::string& script : scripts) all += script + '\n';
   std::istringstream input(all);
   return run_lines(
       shell,
       [&input](std::string_view, std::string& line) { return static_cast<bool>(std::getline(input, line)); },
-      options, false);
+      [&input] { return !(input >> std::ws).eof(); }, stop, false);
 }
 
 ExitCode run_command(Shell& shell, const cli::Invocation& invocation) {

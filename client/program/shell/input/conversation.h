@@ -9,14 +9,17 @@
 
 namespace paddock::client::shell {
 
-struct ScriptOptions {
-  bool stop_at_failure = false;
+// Which failed commands end a script.
+enum class StopAt {
+  none,
+  unfinished,  // all but those whose work was already done (cli::Command::already_done)
+  any,
 };
 
 // Lines from standard input. The code of the last failure, or of the last command if the shell is lenient.
-ExitCode run_input(Shell& shell, const ScriptOptions& options);
+ExitCode run_input(Shell& shell, StopAt stop);
 // The lines of all `scripts`. The code of the last failure.
-ExitCode run_scripts(Shell& shell, const std::vector<std::string>& scripts, const ScriptOptions& options);
+ExitCode run_scripts(Shell& shell, const std::vector<std::string>& scripts, StopAt stop);
 // One command; what else it wants to read comes from standard input.
 ExitCode run_command(Shell& shell, const cli::Invocation& invocation);
 // Until the person leaves.

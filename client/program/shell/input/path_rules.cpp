@@ -54,6 +54,11 @@ Status check_shell_path(std::string_view typed, PathUse use) {
   if (typed.find("//") != std::string_view::npos) {
     return make_fault("The path {} has an empty component between two slashes", typed);
   }
+  if (use == PathUse::destroy && typed != "/" && typed.ends_with('/')) {
+    return make_fault(
+        "The path {} has a final slash, so a variable may be unset. To name {} itself, omit the slash", typed,
+        typed.substr(0, typed.size() - 1));
+  }
   return ok_status();
 }
 

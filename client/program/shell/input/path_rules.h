@@ -11,13 +11,15 @@ namespace paddock::client::shell {
 enum class PathUse {
   read,
   change,
+  destroy,            // a change that deletes the node, or replaces its subtree
   create_sequential,  // the server appends a number, so the last component may be empty
 };
 
 // Applies the rules of Apache ZooKeeper's client library. The fault has Apache's wording.
 Status check_zookeeper_path(std::string_view typed, PathUse use);
 
-// Applies the rules of `paddock`: a path that is changed is not empty and has no empty component.
+// Applies the rules of `paddock`: a path that is changed is not empty and has no empty component. One that
+// is destroyed does not end with a slash either.
 Status check_shell_path(std::string_view typed, PathUse use);
 
 }  // namespace paddock::client::shell

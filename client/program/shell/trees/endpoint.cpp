@@ -19,7 +19,10 @@ namespace paddock::client::shell {
 ExitCode check_places(Shell& shell, const Arguments& arguments, PathUse use) {
   for (const Word& word : arguments.words()) {
     const ExitCode code = Place::is_path(word.text) ? shell.check_path(word.text, use) : ExitCode::ok;
-    if (code != ExitCode::ok) return code;
+    if (code == ExitCode::ok) continue;
+    if (word.text.ends_with('/') && !word.text.starts_with('/'))
+      shell.complain("For a local directory, write dir:" + word.text);
+    return code;
   }
   return ExitCode::ok;
 }
@@ -28,8 +31,13 @@ ExitCode Endpoint::open() {
   if (place_.kind != Place::Kind::elsewhere) return ExitCode::ok;
   const auto servers = parse_connect_string(place_.servers);
   if (!servers) return shell_.wrong_usage(servers.fault().message);
-  const auto target = shell_.target_for(servers->hosts);
+  const std::string advice = fmt::format("write zk://USER@{}{}", place_.servers, place_.path);
+  auto target = shell_.target_for_named(servers->hosts, place_.user.empty() ? advice : "");
   if (!target) return shell_.wrong_usage(target.fault().message);
+  if (!place_.user.empty()) {
+    if (const Status taken = shell_.take_login(place_.user, *target); !taken)
+      return shell_.wrong_usage(taken.fault().message);
+  }
   elsewhere_transport_ = target->connection.transport;
   elsewhere_.emplace(*servers, target->connection, [](const Event&) {});
   const auto connected = elsewhere_->wait_connected_or_diagnose();

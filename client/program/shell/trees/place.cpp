@@ -51,6 +51,12 @@ Result<Place> Place::parse(std::string_view text, std::string_view working) {
     const size_t slash = rest.find('/');
     place = {Kind::elsewhere, std::string(rest.substr(0, slash)),
              slash == rest.npos ? "/" : std::string(rest.substr(slash))};
+    if (const size_t at = place.servers.rfind('@'); at != std::string::npos) {
+      place.user = place.servers.substr(0, at);
+      place.servers.erase(0, at + 1);
+      if (place.user.empty() || place.user.find(':') != std::string::npos)
+        return make_fault("write zk://USER@HOST:PORT/PATH, and put the password into $PADDOCK_PASSWORD");
+    }
     if (place.servers.empty()) return make_fault("'{}' names no server", text);
   } else {
     place.path = resolve_path(working, text);

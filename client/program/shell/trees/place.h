@@ -1,7 +1,7 @@
 // Place: where a tree is, as cp, mirror and diff name it. It reads only $HOME, for "~/".
 //
 //   /app, ../app             a node of this server
-//   zk://HOST:PORT[,...]/app a node of another one
+//   zk://HOST:PORT[,...]/app a node of another one; zk://USER@HOST... logs in there with the digest scheme
 //   json:FILE                a file (json_tree.h); json:- is standard input or output
 //   dir:FOLDER               a folder of files (directory_tree.h)
 //   snapshot:FILE            a ZooKeeper snapshot (client/program/tree/snapshot.h); only diff reads it
@@ -22,6 +22,7 @@ struct Place {
   std::string path;     // of the node, of the file or of the folder
   std::string backups = {};  // backup: the directory; `path` is the node
   std::string when = {};  // backup: a value of --at, or empty for the latest
+  std::string user = {};  // elsewhere: who logs in, or empty
 
   // `working`: the node that relative paths begin at.
   static Result<Place> parse(std::string_view text, std::string_view working);
