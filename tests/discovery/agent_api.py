@@ -325,7 +325,7 @@ class Services(AgentCase):
         self.wait_for("the report", lambda: "the next start will fail" in agent.process.log.read_text(), PATIENCE_S)
         agent.kill()
         refused = subprocess.run(agent.command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-        self.assertEqual(refused.returncode, 1)
+        self.assertEqual(refused.returncode, 2)
         self.assertRegex(refused.stderr, r"(?s)consul.hcl:3: acl.default_policy.*remove these settings")
         (files / "consul.hcl").write_text('acl { tokens { default = "t" } }')
         self.assertEqual(list(agent.start().ok("GET", "agent/services")), ["web"])

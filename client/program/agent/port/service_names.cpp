@@ -69,7 +69,7 @@ void ServiceNames::read_owners() {
   awaited_acls_ = 0;
   for (const auto& [key, names] : spellings_) {
     if (names.size() == 1) continue;
-    owners_[key];
+    owners_.try_emplace(key);
     awaited_acls_ += names.size();
     for (const std::string& name : names) {
       const auto take_acl = [this, name, number = read_number_](const auto& acl) {
