@@ -254,7 +254,7 @@ class Logins(ShellCase):
         self.assertIn("bob", self.as_bob("-c", "ls / --digest bob", "-c", "connect", "-c", "whoami"))
         self.assertNotIn("bob", self.as_bob("-c", "ls / --digest bob", "-c", f"connect {other}", "-c", "whoami"))
         self.assertIn("bob", self.as_bob("-c", f"connect {other} --digest bob", "-c", "whoami"))
-        self.assertIn("bob", self.as_bob("--digest", "bob", "-c", f"connect {other}", "-c", "whoami"))
+        self.assertNotIn("bob", self.as_bob("--digest", "bob", "-c", f"connect {other}", "-c", "whoami"))
 
     def test_a_backup_logs_in_with_a_digest_before_the_command(self):
         admin = free_port()
@@ -270,8 +270,8 @@ class Logins(ShellCase):
         self.as_bob("--digest", "bob", "backup", "backups")
 
     def test_a_suggested_command_repeats_the_user_but_not_the_password(self):
-        self.out("create", "/app")
-        err = self.run_shell("--digest", "bob:secret", "deleteall", "/app/")[2]
+        self.out("create", "-p", "/app/a")
+        err = self.run_shell("--digest", "bob:secret", "find", "/app", "-delete")[2]
         self.assertIn("--digest bob restore", err)
         self.assertNotIn("secret", err)
 

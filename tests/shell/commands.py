@@ -37,7 +37,7 @@ class Scripts(ShellCase):
             if command not in PROGRAMS:
                 self.assertEqual(self.out(command, "--help"), text)
         self.assertEqual(self.out("get", "/none", "-h"), self.out("help", "get"))
-        self.assertEqual(self.run_shell(text="lock job -- true\n")[::2],
+        self.assertEqual(self.run_shell("-c", "lock job -- true")[::2],
                          (2, "This command runs only from the system's shell, not at the prompt or in a script: "
                              "paddock NAME --help\n"))
 
@@ -68,9 +68,9 @@ class Scripts(ShellCase):
 
     def test_scripts_come_from_input_and_from_c(self):
         script = "# a comment\ncreate /s x\nget /none\n\nget /s\n"
-        code, out, err = self.run_shell(text=script)
+        code, out, err = self.run_shell("--keep-going", text=script)
         self.assertEqual((code, out, err), (1, "Created /s\nx\n", "Node does not exist: /none\n"))
-        self.assertEqual(self.run_shell("-c", "get /s", "-c", "get /none\nls /s")[:2], (1, "x\n[]\n"))
+        self.assertEqual(self.run_shell("--keep-going", "-c", "get /s", "-c", "get /none\nls /s")[:2], (1, "x\n[]\n"))
         self.assertEqual(self.run_shell("--stop", text="get /none\nget /s\n")[:2], (1, ""))
 
     def test_the_environment_chooses_server_and_output(self):
@@ -295,14 +295,16 @@ class Watching(ShellCase):
         self.assertEqual(watcher.communicate(timeout=PATIENCE_S)[0], "NodeCreated:/w\nNodeDataChanged:/w\n")
         self.assertEqual(watcher.returncode, 0)
 
-    def test_who_watches_learns_that_events_may_be_missing(self):
-        watcher = self.watch("-t", str(PATIENCE_S), "--timeout", "60000", "watch", "/", "-n", "1")  # a JVM may be slow to come back
-        self.server.kill()
+    def test_a_watch_without_a_change_history_reports_one_resync_and_continues(self):
+        server = self.start_server("forgetful", **{"paddock.history.hours": 0})
+        self.environment["PADDOCK_SERVER"] = "127.0.0.1:%d" % server.port
+        watcher = self.watch("-t", str(PATIENCE_S), "--timeout", "60000", "watch", "/", "-n", "2")  # a JVM may be slow to come back
+        server.kill()
         self.assertIn("The connection is lost", watcher.stderr.readline())
-        self.server.start()
-        self.assertIn("changes made while disconnected produce no events", watcher.stderr.readline())
+        server.start()
+        self.assertEqual(watcher.stdout.readline(), "Resync /\n")
         self.out("create", "/after", "x")
-        self.assertEqual(watcher.communicate(timeout=PATIENCE_S), ("NodeCreated /after\n", ""))
+        self.assertEqual(watcher.communicate(timeout=PATIENCE_S)[0], "NodeCreated /after\n")
 
     def test_interrupt_ends_a_watch_well(self):
         watcher = self.watch("watch", "/")

@@ -43,9 +43,7 @@ class Creating(ShellCase):
         self.assertEqual((output.count("Created"), output.count("Set")), (20, 40))
 
         # The question for the restore point, which Apache does not know, must not disturb the deletion.
-        code, _, err = self.run_shell("deleteall", "/race/")
-        self.assertEqual(code, 0, err)
-        self.assertIn("deleted 61 nodes", err)
+        self.assertEqual(self.out("find", "/race", "-delete"), "Deleted 60 nodes\n")
 
 
 if __name__ == "__main__":

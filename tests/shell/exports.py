@@ -522,7 +522,7 @@ class LiveTrees(LiveCase):
 
 class LiveTreesWithHistory(LiveCase):
     def test_an_export_is_the_tree_at_one_moment(self):
-        for source in (("-s", "{}/jobs", "cp", "-r", "-a", "/"), ("cp", "-r", "-a", "zk://{}/jobs")):
+        for source in (("-s", "{}/jobs", "cp", "-r", "-a", "/"), ("cp", "-r", "-a", "zk://app@{}/jobs")):
             results = {(is_state, "Warning" in err) for is_state, err in self.exports(self.server, source)}
             self.assertEqual(results, {(True, False)}, source)
 
@@ -533,7 +533,7 @@ class LiveTreesWithHistory(LiveCase):
         def purge(op):
             if op == OPS["getData"] and next(reads) == 0:
                 self.out("-c", "set /jobs/key new\nhistory purge /jobs/key")
-        self.assertIn("at /jobs/key.", self.owner("cp", "-r", f"zk://{self.proxy(self.server, purge)}/jobs", "json:f"))
+        self.assertIn("at /jobs/key.", self.owner("cp", "-r", f"zk://app@{self.proxy(self.server, purge)}/jobs", "json:f"))
         self.assertEqual(read_json(self.directory / "f")["/key"].data, b"new")
 
 

@@ -4,7 +4,6 @@ import json
 import os
 import re
 import resource
-import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -61,16 +60,18 @@ class Paths(TreeCase):
         self.assertEqual(self.tree(), self.before)
         self.assertEqual(self.out("ls", ""), "[app, zookeeper]\n")
 
-    def test_deleteall_with_a_trailing_slash_prints_a_command_that_undoes_it(self):
-        self.out("create", "/it's mine", "x")
-        before = self.tree()
-        for path, count in (("/app/", "3 nodes"), ("/it's mine/", "1 node")):
-            code, out, err = self.run_shell("deleteall", path)
-            self.assertEqual((code, out), (0, ""))
-            self.assertIn(f"deleted {count};", err)
-            self.assertNotEqual(self.tree(), before)
-            self.out(*shlex.split(err.partition("To restore them: paddock ")[2]))
-            self.assertEqual(self.tree(), before)
+    def test_a_final_slash_destroys_nothing(self):
+        self.out("cp", "-r", "/app/", "dir:saved/")
+        (self.directory / "saved/a/b").unlink()
+        for line in ("deleteall /app/", "rm -r app/", "delete /app/a/b/", "multi delete /app/a/b/", "find /app/ -delete",
+                     "setAcl -R /app/ world:anyone:r", "mirror dir:saved /app/a/", "mirror /zookeeper/ /app",
+                     "cp -r --overwrite dir:saved /app/a/", f"mirror /zookeeper/ zk://{self.address}/app",
+                     "restore --at 0x100000002 --yes /app/", "restore --from backups --subtree /app/ --yes", "history purge -r /app/"):
+            self.assert_rejected(line.split(), 2, "has a final slash")
+            self.assert_rejected(("-c", line), 2, "has a final slash")
+        self.assert_rejected(("mirror", "/app", "saved/"), 2, "write dir:saved/")
+        self.assertEqual(self.tree(), self.before)
+        self.out("mirror", "dir:saved/", "/app")
         self.assertEqual(self.run_shell("deleteall", "/app"), (0, "", ""))
 
     def test_rm_r_has_the_safeguards_of_deleteall(self):
@@ -78,15 +79,40 @@ class Paths(TreeCase):
             self.assert_rejected(("rm", "-r", *words), 2, cause)
         self.assertEqual(self.run_shell("rm", "/app")[0], 1)
         self.assertEqual(self.tree(), self.before)
-        err = self.run_shell("rm", "-r", "/app/")[2]
+        self.out("rm", "-r", "/app")
         self.assertEqual(self.out("ls", "/"), "[zookeeper]\n")
-        self.out(*shlex.split(err.partition("To restore them: paddock ")[2]))
-        self.assertEqual(self.tree(), self.before)
 
-    def test_deleteall_offers_no_restore_without_a_change_history(self):
+    def test_find_offers_no_restore_without_a_change_history(self):
         self.use_server(**{"paddock.history.hours": 0})
-        self.out("create", "/app")
-        self.assertIn("only a backup", self.run_shell("deleteall", "/app/")[2])
+        self.out("create", "-p", "/app/a")
+        self.assertIn("only a backup", self.run_shell("find", "/app", "-delete")[2])
+
+
+class Scripts(TreeCase):
+    def test_a_script_stops_at_a_failure_unless_it_is_told_to_keep_going(self):
+        for line, wanted in (("cd /stageing", 1), ("cdd /staging", 127), ("cd /a /b", 2), ("create /none/a", 1), ("delete /app", 1),
+                             ("set -v 9 /app x", 5), ("connect :0", 2), ("get /none", 1)):
+            for words, text in (((), f"{line}\ndeleteall app\n"), (("-c", line, "-c", "deleteall app"), None)):
+                code, _, err = self.run_shell(*words, text=text)
+                self.assertEqual((code, "use --keep-going" in err), (wanted, True), err)
+        self.assertEqual(self.tree(), self.before)
+        for option in ("--keep-going", "--zkcli"):
+            self.assertEqual(self.run_shell(option, "-c", "get /none\nget /app"), (1, "root\n", "Node does not exist: /none\n"))
+        self.assert_rejected(("--stop", "--keep-going", "-c", "ls"), 2, "exclude each other")
+
+    def test_a_script_continues_after_work_that_was_already_done(self):
+        for line in ("create /app x", "create -p /app/a", "delete /none", "rm -r /none", "deleteall /none/a"):
+            self.assertEqual(self.run_shell(text=f"{line}\nget /app\n")[:2], (1, "root\n"), line)
+            self.assertEqual(self.run_shell("--stop", text=f"{line}\nget /app\n")[:2], (1, ""), line)
+            self.assertEqual(self.run_shell(text=f"{line}\ncd '/unclosed\nget /app\n")[:2], (2, ""), line)
+
+    def test_a_person_whose_output_is_piped_may_mistype(self):
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b"gte /app\nget /app\nquit\n")
+        done = subprocess.run([cases.options.shell], stdin=terminal, capture_output=True, check=False, env=self.environment, timeout=PATIENCE_S)
+        self.assertEqual(done.stdout, b"root\n")
 
 
 class Options(TreeCase):
@@ -103,6 +129,13 @@ class Options(TreeCase):
             self.assert_rejected(words, 2, cause)
         self.assertEqual(self.run_shell("set", "/app", "-h")[0], 2)
         self.assertEqual(self.tree(), self.before)
+
+    def test_an_unset_variable_does_not_make_the_next_option_a_value(self):
+        for line, code in (("lock job --id --wait=0 -- echo ran", 125), ("elect job --id= --wait 0 -- echo ran", 125),
+                           ("restore --at --digest=ann:hidden /app", 2), ("find /app -name -d1", 2)):
+            self.assert_rejected(line.split(), code, "needs a value")
+        self.assertNotIn("hidden", self.run_shell("restore", "--at", "--digest=ann:hidden", "/app")[2])
+        self.assertIn("--wait=0", self.out("lock", "job", "--id=--wait=0", "--", str(cases.options.shell), "holders", "job"))
 
     def test_every_duration_option_names_itself_when_its_value_is_invalid(self):
         service = ("service", "register", "web", "--address", "127.0.0.1", "--port", "80")

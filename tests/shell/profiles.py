@@ -188,12 +188,77 @@ class Selection(ProfileCase):
 
     def test_a_confirmation_and_a_suggested_command_name_the_profile(self):
         self.write("p", f"server={self.address}", "digest=ann", "password=hunter2")
-        self.out("--profile", "p", "create", "/app", "x", "auth::cdrwa")
-        words = shlex.split(self.run_shell("--profile", "p", "deleteall", "/app/")[2].partition("To restore them: paddock ")[2])
+        self.out("--profile", "p", "create", "-p", "/app/a", "x", "auth::cdrwa")
+        words = shlex.split(self.run_shell("--profile", "p", "find", "/app", "-delete")[2].partition("To restore them: paddock ")[2])
         self.assertNotIn("hunter2", str(words))
         code, _, err = self.run_shell(*(word for word in words if word != "--yes"), text="yes\n")
         self.assertIn(f"Using the profile p ({self.address})", err)
-        self.assertEqual((code, self.out("--profile", "p", "get", "/app")), (0, "x\n"))
+        self.assertEqual((code, self.out("--profile", "p", "get", "/app/a")), (0, "x\n"))
+
+
+class Chroot(ProfileCase):
+    def setUp(self):
+        super().setUp()
+        self.out("-s", self.address, "-c", "create /app real", "-c", "create -p /staging/app staging", "-c", "create -p /test/app test")
+
+    def test_a_server_of_the_profile_keeps_its_chroot_unless_it_has_its_own(self):
+        self.select(f"server={self.address}/staging")
+        for suffix, value in (("", "staging"), ("/", "real"), ("/test", "test")):
+            self.assertEqual(self.out("-s", self.address + suffix, "get", "/app"), value + "\n")
+            self.assertEqual(self.out("-c", f"connect localhost:{self.server.port}{suffix}", "-c", "get /app"), value + "\n")
+        self.assertEqual(self.out("--zkcli", "-server", self.address, "get", "/app"), "real\n")
+        self.out("-s", self.address, "lock", "job", "--", "true")
+        self.assertEqual(self.out("ls", "/"), "[app, locks]\n")
+        self.assertIn("use -s HOST:PORT/", self.run_shell("-s", self.address, "config", "-w")[2])
+        self.out("-s", self.address + "/", "config", "-w")
+
+    def test_the_default_profile_gives_its_chroot_only_to_its_own_servers(self):
+        self.write(DEFAULT, f"server={self.address}/staging")
+        self.assertEqual(self.run_shell("get", "/app", PADDOCK_SERVER=self.address)[1], "staging\n")
+        self.write(DEFAULT, f"server={self.imitate_apache()[0]}/staging")
+        self.out("-s", self.address, "deleteall", "/test")
+
+    def test_a_deletion_on_another_server_must_name_its_root(self):
+        self.select(f"server={self.imitate_apache()[0]}/staging")
+        for words in (("-s", self.address, "deleteall", "/app"), ("-s", self.address + "/", "-c", f"connect {self.address}\ndeleteall /app")):
+            code, _, err = self.run_shell(*words)
+            self.assertEqual((code, f"Write {self.address}/staging for that chroot" in err), (2, True), err)
+        self.out("-s", self.address + "/staging", "deleteall", "/app")
+        self.assertEqual(self.out("-s", self.address, "get", "/app"), "real\n")
+        self.out("-s", self.address + "/", "deleteall", "/app")
+
+
+class DigestOption(ProfileCase):
+    def setUp(self):
+        super().setUp()
+        self.out("-s", self.address, "create", "/a")
+        self.start = ("-s", self.address, "--digest", "super:test")
+
+    def test_no_way_to_name_another_server_sends_it_the_password(self):
+        other, received = self.imitate_apache()
+        for line in ("cp /a zk://@/a", "diff zk://@/a /a", "-c 'connect @' -c 'stat /'", "undrain @", "top --once @", "wait-ready @"):
+            self.assertIn("without the login of --digest", self.run_shell(*self.start, *shlex.split(line.replace("@", other)))[2], line)
+        self.run_shell("-s", self.address, "-c", "ls --digest super:test", "-c", f"cp /a zk://{other}/a")
+        self.select(f"server={other}")
+        self.assertIn("without the login of --digest", self.run_shell(*self.start, "cp", "/a", f"zk://{other}/a")[2])
+        self.assertNotIn(b"super:test", b"".join(received))
+
+    def test_another_server_gets_the_password_on_request(self):
+        other = f"127.0.0.1:{self.start_server('other').port}"
+        self.out("-s", other, "setAcl", "/", "ip:192.0.2.1:cdrwa")
+        code, _, err = self.run_shell(*self.start, "cp", "/a", f"zk://{other}/a")
+        self.assertEqual((code, f"write zk://USER@{other}/a" in err), (4, True), err)
+        self.out(*self.start, "cp", "/a", f"zk://super@{other}/a")
+        self.assertEqual(self.run_shell("-s", self.address, "cp", "/a", f"zk://super@{other}/b", PADDOCK_PASSWORD="test")[0], 0)
+        self.out(*self.start, "undrain", other, "--digest", "super:test")
+        self.out("--digest", "super:test", "undrain", other)
+        self.assertEqual(self.users(*self.start, "-c", f"connect {other}\nconnect {self.address}\nwhoami"), ["super"])
+
+    def test_a_user_in_a_path_does_not_get_the_password_of_the_profile(self):
+        other, received = self.imitate_apache()
+        self.select(f"server={self.address}", *SUPER)
+        self.assertIn("$PADDOCK_PASSWORD is not set", self.run_shell("cp", "/a", f"zk://super@{other}/a")[2])
+        self.assertEqual(received, [])
 
 
 class SecureServer(ProfileCase):
@@ -276,7 +341,7 @@ class Scope(ProfileCase):
             self.assertEqual((code, f"{other} without the profile" in err), (wanted, True), f"{line}: {err}")
         self.assertEqual(self.users("-s", f"{self.address},{other}", "whoami"), [])
         self.assertEqual(self.users("-s", other, "-c", "whoami", "-c", f"connect {self.address}", "-c", "whoami"), ["super"])
-        self.out("cp", "/a", f"zk://{other}/a", "--digest", "super:test")
+        self.out("cp", "/a", f"zk://super@{other}/a", "--digest", "super:test")
         self.select(f"server={self.address},{other}", *SUPER)
         self.out("-s", other, "ls", "/")
 
@@ -358,6 +423,9 @@ class Scope(ProfileCase):
             self.assertEqual(self.users("-s", f"{host}:{ensemble[2].port}", "whoami"), ["super"])
         self.out("undrain", f"127.0.0.1:{ensemble[3].port}")
         self.out("events")
+        start = ("--profile", "none", "-s", f"127.0.0.1:{ensemble[1].port}", "--digest", "super:test")
+        self.assertEqual(self.users(*start, "-c", f"connect 127.0.0.1:{ensemble[2].port}", "-c", "whoami"), ["super"])
+        self.out(*start, "undrain", f"127.0.0.1:{ensemble[3].port}")
 
 
 if __name__ == "__main__":

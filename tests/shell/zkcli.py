@@ -132,7 +132,7 @@ class ZkCli(ShellCase):
         theirs = self.zkcli(text=script + "quit\n").stdout
         self.server = self.start_server("again", enforceQuota="true")  # or `setquota -N` needs --zkcli
         self.address = "127.0.0.1:%d" % self.server.port
-        ours = self.paddock(text=script).stdout
+        ours = self.paddock("--keep-going", text=script).stdout
         mark = "Node does not exist: /zookeeper/quota/mark\n"
         # zkCli prints events on another thread: when they come is not compared.
         self.assertEqual(EVENT.findall(theirs), EVENT.findall(ours))

@@ -45,7 +45,6 @@ TEST_CASE("flags may be written together, and their values behind them") {
     CHECK(arguments->number("-v").value() == 3);
     CHECK(arguments->count() == 1);
   }
-  CHECK(parse("-v -se")->text("-v") == "-se");
   CHECK(parse("/a -sx").fault().message == "unknown flag -sx");
   CHECK(parse("/a -sv").fault().message == "-v needs a value: -v N");
 }
@@ -62,7 +61,14 @@ TEST_CASE("an option of paddock or another flag is not read as letters or as a v
   CHECK(parse("/a -tls").fault().message ==
         "unknown flag -tls; the option --tls of paddock must come before the command");
   CHECK_FALSE(parse("/a -timeout 5").ok());
-  CHECK(parse("/a -v -s").fault().message == "-v needs a value: -v N");
+  for (const char* next : {"-s", "-se", "-t5", "-t=5", "-h", "--tls", "--digest=ann"}) {
+    INFO(next);
+    CHECK(parse(std::string("/a -v ") + next).fault().message ==
+          "-v needs a value: -v N; write -v=N if the value looks like an option");
+  }
+  for (const char* value : {"-1", "-", "-x", "-second*", "--other"})
+    CHECK(parse(std::string("/a -v ") + value)->text("-v") == value);
+  CHECK(parse("/a -v '-s'")->text("-v") == "-s");
   CHECK(parse("/a -v=-s")->text("-v") == "-s");
 }
 

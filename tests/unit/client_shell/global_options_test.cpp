@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <catch2/catch.hpp>
 
 #include "client/cli/help.h"
@@ -55,7 +56,7 @@ TEST_CASE("a misspelled or incomplete option is not read as something else") {
   CHECK(invocation_error("-sasl bob ls") == "unknown option -sasl; did you mean '--sasl'?");
   CHECK(invocation_error("-ca ca.pem ls") == "unknown option -ca; did you mean '--ca'?");
   CHECK(invocation_error("-sever h:1 ls") == "unknown option -sever; did you mean '--server'?");
-  CHECK(invocation_error("--sasl --tls ls") == "--sasl needs a value: --sasl USER");
+  CHECK(invocation_error("--sasl --tls ls").starts_with("--sasl needs a value: --sasl USER;"));
   CHECK(invocation_error("--ca '' ls") == "the value of --ca is empty");
   CHECK(invocation_error("-s a -s b ls") == "--server is given twice with different values");
   CHECK(invocation_error("-c 'cd /a' deleteall /b").starts_with("unexpected argument '/b' after -c"));
@@ -64,7 +65,7 @@ TEST_CASE("a misspelled or incomplete option is not read as something else") {
 TEST_CASE("--output is taken from after the command, unless it is a value or follows --") {
   CHECK(invocation_of("ls / -o json").options.text("--output") == "json");
   CHECK(invocation_of("ls / -o json").arguments.count() == 1);
-  CHECK(invocation_of("find -name -o /a").arguments.text("-name") == "-o");
+  CHECK(invocation_of("find -name=-o /a").arguments.text("-name") == "-o");
   CHECK(invocation_of("set /a -- -o json").arguments.at(1) == "-o");
 }
 
@@ -92,7 +93,7 @@ TEST_CASE("a mistyped command gets a suggestion only if one is close") {
 
 TEST_CASE("a command line is completed from the tables of options and commands") {
   CHECK(completion_of("-s h:1 delete") == Strings{"words", "delete", "deleteall"});
-  CHECK(completion_of("--ke") == Strings{"words", "--kerberos", "--key", "--keytab"});
+  CHECK(completion_of("--ke") == Strings{"words", "--keep-going", "--kerberos", "--key", "--keytab"});
   CHECK(completion_of("ls / -o j") == Strings{"words", "json"});
   CHECK(completion_of("--ca ''") == Strings{"files"});
   CHECK(completion_of("create --") == Strings{"words", "--or-set"});
@@ -121,6 +122,29 @@ TEST_CASE("a program has subcommands, aliases, repeated and required flags, and 
   CHECK(invocation_of("lock l --id= -- x").error == "--id needs a value: --id TEXT");
   CHECK(invocation_of("lock l --wiat 1 -- x").error == "unknown flag --wiat; did you mean '--wait'?");
   CHECK(invocation_of("lock l --timeout 1 -- x").error.ends_with("must come before the command"));
+}
+
+TEST_CASE("no flag of any command takes another one as its value") {
+  const auto check = [](const Command& command) {
+    std::vector<FlagSpec> others = command.flags;
+    others.push_back(kDigestFlag);
+    others.push_back(*cli::find_flag(cli::global_options(), "--output"));
+    for (const FlagSpec& flag : command.flags) {
+      if (flag.value.empty()) continue;
+      for (const FlagSpec& other : others) {
+        const std::string line =
+            fmt::format("{} {} {}{}", command.name, flag.name, other.name, other.value.empty() ? "" : "=1");
+        INFO(line);
+        CHECK(invocation_of(line).error.starts_with(fmt::format("{} needs a value", flag.name)));
+      }
+    }
+  };
+  for (const Family& family : command_table()) {
+    for (const Command& command : family.commands) {
+      if (command.subcommands == nullptr) check(command);
+      if (command.subcommands != nullptr) std::ranges::for_each(*command.subcommands, check);
+    }
+  }
 }
 
 TEST_CASE("--help lists every option") {

@@ -28,13 +28,13 @@ TEST_CASE("lines with passwords are recognized despite quotes and typing errors"
         "setAcl /u digest:bob:secret:cdrwa", "setacl /u 'digest:bob:two words",
         "create /u x world:anyone:r,digest:bob:secret:r", "setAcl /u auth:bob:secret:cdrwa",
         "multi \"create /u x digest:bob:secret:r; delete /v\"", "top --digest bob:secret",
-        "lock a --digest=bob:secret", "lock a --acl=digest:bob:secret:r"}) {
+        "lock a --digest=bob:secret", "lock a --acl=digest:bob:secret:r", "cp /a zk://bob:secret@h/a"}) {
     CAPTURE(line);
     CHECK(may_contain_password(line));
   }
   for (const char* line :
        {"", "get /addauth", "setAcl /u auth::cdrwa,world:anyone:r", "setAcl /u auth:bob:cdrwa",
-        "backup --digest bob --admin host:8080 dir", "set /digest host:80"}) {
+        "backup --digest bob --admin host:8080 dir", "set /digest host:80", "cp /a zk://bob@h:1/a@b"}) {
     CAPTURE(line);
     CHECK_FALSE(may_contain_password(line));
   }

@@ -165,6 +165,9 @@ TEST_CASE("a place is a node here or elsewhere, a file or a folder") {
   for (const char* text : {"backup:", "backup::/a", "backup:d:", "backup:d@:/a", "backup:d:/a/"})
     CHECK_FALSE(Place::parse(text, "/x").ok());
   CHECK_FALSE(Place::parse("zk:///a", "/x").ok());
+  CHECK(Place::parse("zk://a@b@h:1/c@d", "/x").value() == Place{Kind::elsewhere, "h:1", "/c@d", "", "", "a@b"});
+  CHECK_FALSE(Place::parse("zk://@h:1/a", "/x").ok());
+  CHECK(Place::parse("zk://ann:hidden@h:1/a", "/x").fault().message.find("hidden") == std::string::npos);
   CHECK_FALSE(Place::parse("json:", "/x").ok());
   CHECK_FALSE(Place::parse("/a//b", "/x").ok());
 }
