@@ -11,7 +11,7 @@ paddock_stage(quick
   etcd_basics etcd_port etcd_writers discovery_ports agent_basics
   recipes recipes_at_scale recipes_failover lock_handover facade facade_package facade_races
   python_api python_concurrency python_examples python_fixture python_processes
-  shell_advice shell_minimum_hold shell_profiles shell_server_pages shell_signals shell_transcripts shell_tree_rules
+  shell_advice shell_minimum_hold shell_profiles shell_server_pages shell_signals shell_transcripts shell_tree_rules shell_readers
   readme tutorial documented_values dev_server init quickstart dependencies packages_entry_point)
 
 # CI adds the next three stages.

@@ -80,8 +80,8 @@ int examine(const std::string& path, struct stat& about, int flags) {
   return entry.is_found() ? ::fstatat(entry.directory(), entry.name(), &about, flags) : -1;
 }
 
-std::FILE* create_stream(const std::string& path) {
-  const int file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, DEFFILEMODE);
+std::FILE* create_stream(const std::string& path, mode_t mode) {
+  const int file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
   std::FILE* const stream = file < 0 ? nullptr : ::fdopen(file, "w");
   if (stream == nullptr) close_quietly(file);
   return stream;

@@ -41,7 +41,7 @@ int examine(const std::string& path, struct stat& about, int flags = 0);
 // As `mkdir -p`.
 int make_directories(const std::string& path);
 // As fopen() with "w". Null after a failure.
-std::FILE* create_stream(const std::string& path);
+std::FILE* create_stream(const std::string& path, mode_t mode);
 // As `rm -rf` and `chown -R`. They continue after errors, and follow no link at or below `path`.
 int remove_tree(const std::string& path);
 void chown_tree(const std::string& path, uid_t user, gid_t group);

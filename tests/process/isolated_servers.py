@@ -95,7 +95,7 @@ class Shell(IsolatedCase):
         self.run_as("admin", "-c", "setAcl /app x509:CN=app:cdrw,x509:CN=other:r", "-c", "set /app/open two")
         self.assertEqual(watch.stdout.readline(), "NodeDataChanged /app/open\n")
 
-    def test_a_copy_warns_if_it_leaves_the_protection_of_its_top_level_node(self):
+    def test_a_copy_leaves_the_protection_of_its_top_level_node_only_on_request(self):
         self.start(ISOLATED)
         self.keys.issue("other", "/CN=other")
         self.run_as("admin", "-c", "create -p /app/config/password hidden", "-c", "create /both '' x509:CN=app:r,x509:CN=other:r",
@@ -106,16 +106,13 @@ class Shell(IsolatedCase):
         for command, copy in (("cp -r -a /app/config /old", "/old/password"), ("mirror /app/config /both/config", "/both/config/password"),
                               ("cp -r -a /app /public/app", "/public/app/config/password"), ("cp /app/config/password /top", "/top"),
                               (f"cp -r zk://127.0.0.1:{self.secure[1]}/app/config /remote", "/remote/password")):
-            # Other applications need a top-level node that was there before the copy.
-            top = "/" + copy.split("/")[1]
-            target = top if command.endswith(f" {top}") else "each copied node"
-            self.assertRegex(self.run_as("admin", *command.split()), f"Warning: .* readable by others .* ACL of /app guards it. Restrict {target} ")
+            self.assertRegex(self.run_as("admin", *command.split(), code=1), "(?s)is left out: more clients .*--add-readers")
+            self.run_as("admin", "stat", copy, code=1)
+            words = (*command.split(), "--add-readers", *["--overwrite"] * command.startswith("cp"))
+            self.assertIn("Warning: protected data is now readable by others", self.run_as("admin", *words))
             self.assertEqual(self.run_as("other", "get", copy), "hidden\n")
-        for restricted, copy in (("/old", "/old/password"), ("-R /both/config", "/both/config/password")):
-            self.run_as("admin", "setAcl", *restricted.split(), "x509:CN=app:r")
-            self.run_as("other", "get", copy, code=NO_PERMISSION)
 
-    def test_a_copy_from_a_chroot_to_an_ensemble_without_isolation_warns(self):
+    def test_a_copy_from_a_chroot_to_an_ensemble_without_isolation_is_skipped(self):
         self.start(ISOLATED)
         self.run_as("app", "create", "-p", "/app/a/b/c", "hidden")
         port = free_port()
@@ -127,16 +124,16 @@ class Shell(IsolatedCase):
         for number, (chroot, source) in enumerate((("", "/"), ("", "/app"), ("/app", "/a"), ("/app/a", "/b"))):
             done = paddock("-s", f"127.0.0.1:{self.secure[1]}{chroot}", "--ca", self.keys.ca, "--cert", self.keys.store("admin"),
                            "cp", "-r", source, f"zk://127.0.0.1:{port}/copy{number}")
-            self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertIn("the ACL of /app guards it. The destination has no isolation", done.stderr)
+            self.assertEqual(done.returncode, 1, done.stderr)
+            self.assertIn("is left out: more clients could read it", done.stderr)
 
-    def test_an_export_of_guarded_nodes_warns_if_everybody_may_read_the_file(self):
+    def test_an_export_of_guarded_nodes_is_private(self):
         self.start(ISOLATED)
         with tempfile.NamedTemporaryFile(dir="/tmp") as file:
-            for mode in (0o600, 0o644):
-                Path(file.name).chmod(mode)
-                output = self.run_as("app", "cp", "--overwrite", "/app/open", f"json:{file.name}")
-                self.assertEqual("all users of this machine can read" in output, mode == 0o644, output)
+            for before, after in ((0o640, 0o640), (0o644, 0o600)):
+                Path(file.name).chmod(before)
+                self.assertNotIn("Warning", self.run_as("app", "cp", "--overwrite", "/app/open", f"json:{file.name}"))
+                self.assertEqual(Path(file.name).stat().st_mode & 0o777, after)
 
     def test_without_isolation_a_top_level_node_causes_no_warning_of_a_copy(self):
         self.start(ROLES)

@@ -278,7 +278,7 @@ class Hindered(OneServer):
                       "delete /app/acl\ncreate /app/acl x ip:127.0.0.1:cdrwa\n")
         holder = Session(self.server.address)
         self.addCleanup(holder.close)
-        with subprocess.Popen([cases.options.shell, "-s", "{}:{}".format(*self.server.address), "restore", "--at", before, "/app"],
+        with subprocess.Popen([cases.options.shell, "-s", "{}:{}".format(*self.server.address), "restore", "--add-readers", "--at", before, "/app"],
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as restore:
             self.assertTrue(any("to create" in line for line in restore.stdout))
             self.ask(text="delete /app/db\ncreate /app/db newest\ndelete /app/leader\n"

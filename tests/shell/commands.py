@@ -241,12 +241,12 @@ class Trees(ShellCase):
         self.assertEqual(self.out("ls", "/m"), "[a, c, eph]\n")
         self.assertEqual(self.run_shell("diff", "/app", "/m")[0], 0)  # /m/eph is nobody's data
 
-    def test_acls_are_copied_when_asked_for(self):
+    def test_acls_are_copied_unless_they_are_turned_off(self):
         self.out("setAcl", "/app/c", "world:anyone:r,ip:127.0.0.1:cdrwa")
         self.out("cp", "-r", "-a", "/app", "json:acl.json")
         self.out("cp", "-r", "-a", "json:acl.json", "/with")
         self.assertEqual(self.out("getAcl", "/with/c"), self.out("getAcl", "/app/c"))
-        self.out("cp", "-r", "/app", "/without")
+        self.out("cp", "-r", "--no-acls", "/app", "/without")
         code, out, _ = self.run_shell("diff", "-a", "/app", "/without")
         self.assertEqual((code, out), (1, "+- /c\n"))
 

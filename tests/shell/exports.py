@@ -7,9 +7,11 @@ import os
 import re
 import resource
 import signal
+import socket
 import stat
 import struct
 import subprocess
+from pathlib import Path
 
 from shell_case import PATIENCE_S, cases, main  # isort: skip
 from harness import missing
@@ -36,6 +38,9 @@ class BeforeRequest(Proxy):
             super()._pump(pair, source, sink, replies)
             return
         try:
+            if source.recv(4, socket.MSG_PEEK | socket.MSG_WAITALL) == b"srvr":
+                super()._pump(pair, source, sink, replies)
+                return
             with source.makefile("rb") as requests:
                 while size := requests.read(4):
                     frame = requests.read(int.from_bytes(size, "big"))
@@ -124,6 +129,7 @@ class Interruptions(ExportCase):
 
     def test_a_mirror_completes_an_interrupted_export_of_a_subdirectory(self):
         self.fail_to_export("cp", "-r", "/app", "dir:all/app")
+        (self.directory / "all/.null").touch()
         self.owner("mirror", "/", "dir:all")
         self.owner("diff", "dir:all/app", "/app")
 
@@ -169,7 +175,7 @@ class Acls(ExportCase):
         tree = {"": SECRET, "/db": SECRET}
         self.trees.put("/app", tree)
         for place in ("json:f", "dir:d"):
-            self.owner("cp", "-r", "/app", place)
+            self.owner("cp", "-r", "--no-acls", "/app", place)
             self.assertIn("records no ACL for /app, /app/db.", self.owner("mirror", "-a", place, "/app"))
             self.assertEqual(self.trees.read("/app"), tree)
             for sides in ((place, "/app"), ("/app", place)):
@@ -205,8 +211,9 @@ class Acls(ExportCase):
     def test_an_acl_file_of_a_newer_format_is_refused(self):
         (self.directory / "new").mkdir()
         (self.directory / "new/.acl").write_text('[{"path":"","data":"paddock-acl-format 3"}]')
-        self.assertIn("newer format", self.owner("cp", "-r", "-a", "dir:new", "/copy", code=1))
-        self.owner("cp", "-r", "dir:new", "/copy")
+        for flags in ((), ("-a",)):
+            self.assertRegex(self.owner("cp", "-r", *flags, "dir:new", "/copy", code=1), "(?s)newer format.*--no-acls")
+        self.owner("cp", "-r", "--no-acls", "dir:new", "/copy")
 
     def test_an_export_does_not_leave_outdated_an_acl_file_that_it_cannot_read(self):
         self.trees.put("/app", {"": SECRET})
@@ -275,6 +282,12 @@ class Parts(ExportCase):
             repair()
             self.assert_loads("dir:saved", "/app")
 
+    def test_a_directory_of_several_exports_is_loaded_with_the_acls_of_each(self):
+        self.owner("mirror", "/app/db", "dir:all/%25db")
+        self.owner("mirror", "/app/%a", "dir:all/open")
+        self.owner("cp", "-r", "dir:all/", "/copy")
+        self.assertEqual([self.trees.read("/copy" + path) for path in ("/%db", "/open")], [self.trees.read("/app" + path) for path in ("/db", "/%a")])
+
     def test_a_part_does_not_replace_an_acl_file_that_it_cannot_read(self):
         (self.directory / "saved/.acl").write_text("damaged")
         self.owner("cp", "-r", "-a", "dir:saved/db", "/new", code=1)
@@ -325,8 +338,37 @@ class Directories(ExportCase):
             self.owner("mirror", "dir:empty", place)
             self.owner("diff", place, "/new")
 
+    def test_a_mirror_changes_nothing_in_a_directory_with_files_that_no_export_wrote(self):
+        for number, first in enumerate(((), ("mirror", "--keep"), ("cp", "-r", "--overwrite"))):
+            project = self.directory / str(number)
+            (project / "src").mkdir(parents=True)
+            (project / "src/main.py").touch()
+            if first:
+                self.owner(*first, "/app", f"dir:{number}")
+            files = sorted(project.rglob("*"))
+            refusal = self.owner("mirror", "/app", f"dir:{number}", code=1)
+            self.assertEqual(sorted(project.rglob("*")), files)
+            action, file = re.search(r"such files, (create|delete).* (\S+)$", refusal).groups()
+            (Path.touch if action == "create" else Path.unlink)(self.directory / file)
+            self.owner("mirror", "/app", f"dir:{number}")
+            self.owner("diff", "/app", f"dir:{number}")
+
+    def test_the_files_of_protected_nodes_are_private_also_in_an_earlier_export(self):
+        self.addCleanup(os.umask, os.umask(0o022))
+        for place in ("dir:earlier", "json:earlier.json"):
+            self.owner("mirror", "/app", place)
+        self.assertEqual(stat.S_IMODE((self.directory / "earlier.json").stat().st_mode), 0o644)
+        self.assertFalse((self.directory / "earlier/.acl").exists())
+        self.owner("setAcl", "/app/a", "auth::cdrwa")
+        for place in ("dir:earlier", "json:earlier.json", "dir:new", "json:new.json"):
+            self.owner("mirror", "/app", place)
+        self.owner("mirror", "/app/a", "dir:part")
+        modes = {"earlier": 0o755, "earlier/.acl": 0o600, "earlier/a/.data": 0o600, "earlier/b": 0o644, "earlier.json": 0o600, "new.json": 0o600,
+                 "new": 0o755, "new/.acl": 0o600, "new/a": 0o700, "new/a/.data": 0o600, "new/b": 0o644, "part": 0o700}
+        self.assertEqual({name: stat.S_IMODE((self.directory / name).stat().st_mode) for name in modes}, modes)
+
     def test_an_export_survives_git_also_if_an_earlier_release_has_begun_it(self):
-        for mark in list(self.directory.rglob(".null")):
+        for mark in list(self.directory.glob("saved/*/**/.null")):
             mark.unlink()
         for tree in (self.tree, {"": Node(b"x"), "/a": Node(None)}, {"": Node(None)}):
             self.trees.replace("/app", tree)
@@ -502,7 +544,8 @@ class LiveCase(ExportCase):
             def hook(op, moment=moment, states=states, requests=requests):
                 if op != OPS["closeSession"] and next(requests) == moment:
                     self.write(trees, states)
-            err = self.owner(*(word.format(self.proxy(server, hook)) if "{}" in word else word for word in source), "json:f")
+            code, _, err = self.run_shell(*OWNER, *(word.format(self.proxy(server, hook)) if "{}" in word else word for word in source), "json:f")
+            self.assertEqual(code, int("the source changed" in err), err)
             if len(states) == 1:
                 self.assertNotIn("Warning", err)
                 return
@@ -519,6 +562,24 @@ class LiveTrees(LiveCase):
         for is_state, err in results:
             self.assertTrue(is_state or "the source changed while it was read" in err, err)
 
+    def test_a_mirror_of_a_source_that_changed_deletes_nothing_unless_that_is_allowed(self):
+        server = self.server if self.is_apache else self.start_server("forgetful", **{"paddock.history.hours": 0})
+        trees = Trees(server)
+        self.addCleanup(trees.close)
+        trees.put("/jobs", self.TREE)
+        self.trees.put("/copy", {"": b"", "/only": b""})
+        self.owner("mirror", "/copy", "dir:saved")
+
+        def write(op):
+            if op == OPS["getData"]:
+                trees.each("setData", [set_body("/jobs/key", b"new")])
+        source = f"zk://{self.proxy(server, write)}/jobs"
+        for place in ("/copy", "dir:saved"):
+            self.assertIn("--allow-changes", self.owner("mirror", source, place, code=1))
+            self.assertEqual(self.run_shell("diff", f"zk://127.0.0.1:{server.port}/jobs", place)[1], "++ /only\n")
+            self.assertIn("the source changed", self.owner("mirror", "--allow-changes", source, place))
+            self.owner("diff", f"zk://127.0.0.1:{server.port}/jobs", place)
+
 
 class LiveTreesWithHistory(LiveCase):
     def test_an_export_is_the_tree_at_one_moment(self):
@@ -533,7 +594,7 @@ class LiveTreesWithHistory(LiveCase):
         def purge(op):
             if op == OPS["getData"] and next(reads) == 0:
                 self.out("-c", "set /jobs/key new\nhistory purge /jobs/key")
-        self.assertIn("at /jobs/key.", self.owner("cp", "-r", f"zk://app@{self.proxy(self.server, purge)}/jobs", "json:f"))
+        self.assertIn("at /jobs/key.", self.owner("cp", "-r", f"zk://app@{self.proxy(self.server, purge)}/jobs", "json:f", code=1))
         self.assertEqual(read_json(self.directory / "f")["/key"].data, b"new")
 
 

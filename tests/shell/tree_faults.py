@@ -219,6 +219,8 @@ class Faults(TreeCase):
         words = {"load": ("mirror", "-a", place), "mirror": ("mirror", "-a", root + "-source"), "undo": ("restore", "--yes", "--at", point),
                  "undelete": ("restore", "--yes", "--missing", "--at", point),
                  "restore": ("restore", "--yes", "--from", root[1:] + "-backups", "--subtree")}[command]
+        if words[0] == "restore":  # the damage may have protected a node
+            words = (words[0], "--add-readers", *words[1:])
         if words[0] == "restore" and rng.random() < 0.5:
             self.trees.put(root + rng.choice(sorted(present)), {"/lock": Node(is_ephemeral=True)})
         expected = wanted | present if command == "undelete" else wanted

@@ -12,7 +12,8 @@ from pathlib import Path
 from urllib.parse import unquote
 
 from shell_case import PATIENCE_S, Server, cases, free_port, main  # isort: skip
-from harness.wire import OPEN_ACL
+from harness.jute import Writer
+from harness.wire import OPEN_ACL, create_body
 from lock_step import CREATES, LockStep
 from tree_case import HELD, OWNER, PRIVATE, READABLE, SESSION, Node, TreeCase, Trees
 
@@ -138,7 +139,7 @@ class Rules(TreeCase):
         self.addCleanup(trees.close)
         secret = Node(b"secret", [(17, "ip", "127.0.0.1")])
         trees.put("/s", {"": b"", "/key": secret, "/large": Node(b"x" * 100, [(31, "ip", "127.0.0.0/8")])})
-        restore = (*there, "restore", "--yes", "--at", hex(trees.last_zxid), "/s")
+        restore = (*there, "restore", "--yes", "--add-readers", "--at", hex(trees.last_zxid), "/s")
         self.out(*there, "-c", "setAcl /s/key world:anyone:cdrwa\nset /s/key public\nset /s/large x\nsetAcl /s/large ip:127.0.0.1:cdrwa\n"
                                "setquota -B 10 /s/large")
         self.assert_exits(1, restore, "readable by others in /s/large,")
@@ -151,7 +152,7 @@ class Rules(TreeCase):
         public = Node(b"public", [(17, "world", "anyone")])
         self.trees.put("", {"/s": public, "/t": public})
         point = hex(self.trees.last_zxid)
-        for words in (("restore", "--yes", "--at", point, "/t"), ("mirror", "-a", "/s", "/t")):
+        for words in (("restore", "--yes", "--add-readers", "--at", point, "/t"), ("mirror", "-a", "/s", "/t")):
             self.out("-c", "setAcl /t ip:127.0.0.1:rwa\nset /t secret\nsetAcl /t ip:127.0.0.1:ra")
             self.assert_exits(4, words)
             self.assertEqual(self.trees.read("/t"), {"": Node(b"secret", [(17, "ip", "127.0.0.1")])})
@@ -185,7 +186,7 @@ class Rules(TreeCase):
         self.assertEqual({path: [name.split("-")[0] for _, _, name in node.acl[1:]] for path, node in self.trees.read("/t").items()},
                          {"": ["paddock"], "/a": ["paddock"]})
         self.assert_exits(4, ("--digest", "app:other", "mirror", "-a", source, "/t"))
-        self.out(*OWNER, "mirror", "-a", source, "/t")
+        self.out(*OWNER, "mirror", source, "/t")
         self.assertEqual(self.trees.read("/t"), dict.fromkeys(("", "/a", "/a/b", "/c"), Node(b"", foreign)))
 
     def test_a_copy_needs_no_permission_on_existing_ancestors(self):
@@ -249,6 +250,67 @@ class Rules(TreeCase):
         self.assert_exits(4, ("mirror", "-a", self.load({"": [MASKED], "/a": None}), "/t"), "/t/a")
         self.assertEqual(self.trees.read("/t"), {"": Node()})
 
+    def test_a_copy_adds_readers_only_on_request(self):
+        secret = Node(b"x", PRIVATE)
+        self.trees.put("/secret", {"": secret})
+        for place in ("json:f", "dir:d"):
+            self.out(*OWNER, "cp", "/secret", place)
+        for source in ("/secret", "json:f", "dir:d"):
+            for present, flags in (({}, ()), ({"": Node(b"", PRIVATE)}, ()), ({"": b""}, ("-a",))):
+                self.trees.replace("/t", present)
+                self.assertEqual(self.run_shell(*OWNER, "mirror", *flags, source, "/t")[::2], (0, ""))
+                self.assertEqual(self.trees.read("/t"), {"": secret})
+            self.trees.replace("/t", {"": b""})
+            self.assert_exits(1, (*OWNER, "mirror", source, "/t"), "/t is left out: more clients", "--add-readers")
+            self.assertEqual(self.trees.read("/t"), {"": Node()})
+            for present, flag in (({"": b""}, "--add-readers"), ({}, "--no-acls")):
+                self.trees.replace("/t", present)
+                self.assert_exits(0, (*OWNER, "mirror", flag, source, "/t"), "readable by others in /t")
+                self.assertEqual(self.trees.read("/t"), {"": Node(b"x")})
+        self.out(*OWNER, "mirror", "/t", "/secret")
+        self.assertEqual(self.trees.read("/secret"), {"": secret})
+        self.assert_exits(0, (*OWNER, "mirror", "-a", "/t", "/secret"), "readable by others in /secret")
+        self.assert_exits(2, ("cp", "-a", "--no-acls", "/t", "/u"))
+
+    def test_an_export_keeps_open_nodes_open_below_protected_ones(self):
+        tree = {"": Node(), "/a": Node(), "/b": Node(b"", PRIVATE), "/b/c": Node(), "/b/c/d": Node(), "/e": Node()}
+        self.trees.put("/top", {"": Node(b"", READABLE)})
+        for place in ("json:f", "dir:d"):
+            self.trees.replace("/top/app", tree)
+            self.out(*OWNER, "cp", "-r", "/top/app", place)
+            self.trees.replace("/top/app", {})
+            self.assertEqual(self.run_shell(*OWNER, "cp", "-r", place, "/top/app")[::2], (0, ""))
+            self.assertEqual(self.trees.read("/top/app"), tree)
+        self.assertEqual([path for path, node in read_json(self.directory / "f").items() if node.acl], ["", "/b", "/b/c"])
+
+    def test_a_masked_node_is_copied_only_if_everybody_may_read_it(self):
+        self.trees.put("/s", {"": b"", "/public": Node(b"x", READABLE), "/secret": Node(b"y", [(15, *PRIVATE[0][1:]), (31, "digest", "bob:hash")]),
+                              "/shown": Node(b"z", [(31, "digest", "bob:hash"), (1, "world", "anyone")])})
+        self.assert_exits(1, (*OWNER, "cp", "-r", "/s", "/t"), "/t/secret is left out", "--no-acls")
+        self.assertEqual(self.trees.read("/t"), {"": Node(), "/public": Node(b"x", READABLE), "/shown": Node(b"z")})
+        self.out(*OWNER, "mirror", "--no-acls", "/s", "/t")
+
+    def test_an_acl_that_the_destination_rejects_names_the_way_out(self):
+        source = self.load({"": [(31, "unknown", "x")]})
+        self.assert_exits(1, ("cp", source, "/t"), "--no-acls")
+        self.out("cp", "--no-acls", source, "/t")
+
+    def test_a_copied_queue_keeps_its_order(self):
+        self.trees.put("/s", {"": b"", "/queue": b""})
+        self.trees.each("create", [create_body("/s/queue/n", flags=2)] * 30)
+        self.trees.each("delete", [Writer().text(f"/s/queue/n{number:010}").int(-1).bytes() for number in range(28)])
+        self.trees.put("/s", MANY | {"/z" + path[1:]: b"" for path in MANY})  # the queue is in neither the first batch nor the last
+        self.out("setAcl", "/s/queue", "world:anyone:cr")
+        for place in ("json:f", "dir:d"):
+            self.out("cp", "-r", "/s", place)
+        for number, source in enumerate(("/s", "json:f", "dir:d")):
+            for _ in range(2):
+                self.assertEqual(self.run_shell("mirror", source, f"/t{number}")[::2], (0, ""))
+            self.assertEqual(self.trees.read(f"/t{number}/queue"), self.trees.read("/s/queue"))
+            self.assertEqual(self.out("create", "-s", f"/t{number}/queue/n"), f"Created /t{number}/queue/n0000000030\n")
+        self.assert_exits(0, ("cp", "-r", self.load({"": None, "/at-1700000000": None}), "/times"), "could not be raised to 1700000001")
+        self.assertEqual(self.run_shell("cp", "-r", "/times", "/again")[::2], (0, ""))
+
 
 class Warnings(TreeCase):
     def warning(self, *words):
@@ -256,29 +318,18 @@ class Warnings(TreeCase):
         self.assertEqual(code, 0, err)
         return err
 
-    def test_a_copy_says_when_others_can_read_protected_data(self):
-        self.trees.put("", {"/secret": Node(b"x", PRIVATE), "/public": Node(b"y", READABLE)})
-        for place in ("json:f", "dir:d"):
-            self.warning("cp", "-a", "/secret", place)
-        for source in ("/secret", "json:f", "dir:d"):
-            for present, is_exposed in (({}, True), ({"": b""}, True), ({"": Node(b"", PRIVATE)}, False)):
-                self.trees.replace("/t", present)
-                self.assertEqual("readable by others" in self.warning("mirror", source, "/t"), is_exposed, (source, present))
-                self.assertEqual(self.warning("mirror", "-a", source, "/t"), "")
-                self.assertEqual(self.trees.read("/t"), {"": Node(b"x", PRIVATE)})
-        self.assertEqual(self.warning("cp", "/public", "/copy"), "")
-        self.assertIn("readable by others", self.warning("mirror", "-a", "/public", "/secret"))
-
     def test_an_export_says_when_all_users_can_read_protected_data(self):
         self.trees.put("/secret", {"": Node(b"x", PRIVATE)})
         self.addCleanup(os.umask, os.umask(0o022))
         with tempfile.TemporaryDirectory(dir="/tmp") as shared:
             Path(shared).chmod(0o755)
-            self.assertIn("umask 077", self.warning("cp", "/secret", f"json:{shared}/f"))
-            os.umask(0o077)
-            self.assertEqual(self.warning("cp", "/secret", f"json:{shared}/new"), "")
-            Path(shared, "f").chmod(0o600)
-            self.assertEqual(self.warning("cp", "/secret", f"json:{shared}/f"), "")
+            for kind in ("json", "dir"):
+                self.assertIn("all users", self.warning("mirror", "--add-readers", "/secret", f"{kind}:{shared}/{kind}"))
+                self.assertEqual(self.warning("mirror", "/secret", f"{kind}:{shared}/{kind}"), "")
+            with Path(shared, "redirected").open("w") as output:
+                done = subprocess.run([cases.options.shell, *OWNER, "cp", "/secret", "json:-"], stdout=output, stderr=subprocess.PIPE, text=True,
+                                      env=self.environment, timeout=PATIENCE_S, check=True)
+            self.assertIn("all users", done.stderr)
 
     def test_a_destination_that_looks_like_a_file_or_a_server_gets_its_spelling(self):
         self.trees.put("/a", {"": b"x"})

@@ -35,20 +35,23 @@ bool are_of_reader(const std::vector<Identity>& identities) {
          std::ranges::count(identities, "super", &Identity::scheme) == 0;
 }
 
-reports::IsolationReport isolation_of(Connection& zk, const MakeTransport& transport, int64_t timeout_ms) {
+std::optional<reports::IsolationReport> isolation_of(Connection& zk, const MakeTransport& transport,
+                                                     int64_t timeout_ms) {
   const auto server = zk.call<HostPort>([](Client& client, const Callback<HostPort>& done) {
     done({ErrorCode::ok, client.server()});
   });
-  if (!server) return {};
+  if (!server) return std::nullopt;
   const auto found = fetch_reports({server.value}, transport, timeout_ms);
-  return found.empty() ? reports::IsolationReport() : found.front().ports.isolation;
+  if (found.empty() || !found.front().is_serving() || !found.front().port_error.empty()) return std::nullopt;
+  return found.front().ports.isolation;
 }
 
 const reports::IsolationReport& IsolationAdvice::settings(Shell& shell) {
   constexpr int64_t kTimeoutMs = 1000;  // a dead server must not delay the error message for long
   if (settings_ && servers_ == shell.options().servers) return *settings_;
   servers_ = shell.options().servers;
-  return settings_.emplace(isolation_of(shell.zk(), shell.options().connection.transport, kTimeoutMs));
+  return settings_.emplace(isolation_of(shell.zk(), shell.options().connection.transport, kTimeoutMs)
+                               .value_or(reports::IsolationReport()));
 }
 
 // ZooKeeper before 3.7 closes the connection at a whoAmI, so only a server with readers gets one.

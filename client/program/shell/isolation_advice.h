@@ -22,8 +22,9 @@ inline constexpr const char* kReaderAdvice =
     "a reader can change nothing; use the profile of an application or an administrator";
 
 bool are_of_reader(const std::vector<Identity>& identities);
-// Asks the connection's server. Without a reply, everything is off.
-reports::IsolationReport isolation_of(Connection& zk, const MakeTransport& transport, int64_t timeout_ms);
+// Asks the connection's server. Nothing without a complete reply.
+std::optional<reports::IsolationReport> isolation_of(Connection& zk, const MakeTransport& transport,
+                                                     int64_t timeout_ms);
 
 class IsolationAdvice {
  public:

@@ -8,6 +8,7 @@
 #include "client/helpers.h"
 #include "client/program/tree/admission.h"
 #include "client/program/tree/parent_acls.h"
+#include "client/program/tree/sequence_numbers.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::client::tree {
@@ -59,6 +60,11 @@ Request multi_of(std::vector<TxnOp> ops) {
   return {.op = OpCode::multi, .ops = std::move(ops)};
 }
 
+// Only a copy that replaces ACLs expects its source to record the open ones.
+bool is_worth_a_warning(const Policy& policy, const std::vector<OwnedAcl>& inherited) {
+  return policy.replaces_acls || inherited != open_acl();
+}
+
 class Writer {
  public:
   Writer(Session& session, const Policy& policy, Admission& admission, Report& report)
@@ -66,7 +72,8 @@ class Writer {
 
   // A quota may refuse a step until later steps have made room, and either the present ACL or the wanted one
   // may forbid it. So a refused step is tried again: first for quotas, then with the wanted ACLs.
-  Error write(const Plan& plan, bool is_last) {
+  // `queues` are the counters that a copy raises after its last step.
+  Error write(const Plan& plan, bool is_last, std::vector<Counter> queues = {}) {
     if (is_last) tasks_.swap(unfinished_);
     tasks_.reserve(tasks_.size() + plan.steps.size());
     for (const Step& step : plan.steps) tasks_.emplace_back(step);
@@ -74,8 +81,9 @@ class Writer {
     has_met_quota_ = false;
     Error error = take_steps(Round::first);
     if (!error && has_met_quota_) error = take_steps(Round::quotas);
-    if (!error) error = set_acls(is_last && (policy_.is_restore || postponed_.empty()));
+    if (!error) error = set_acls(is_last && (policy_.is_restore || (postponed_.empty() && queues.empty())));
     if (!error && (!postponed_.empty() || !counters_.empty())) error = take_steps(Round::last);
+    if (!error && !queues.empty()) error = advance_queues(queues);
     if (!error) error = set_acls(is_last);
     if (policy_.is_restore) {
       for (const Task* const task : select(std::mem_fn(&Task::is_left_exposed)))
@@ -149,7 +157,8 @@ class Writer {
     }
     if (op == OpCode::create) {
       task.is_created = true;
-      if (task.wanted->inherits_acl) report_.inherited.add(task.path());
+      if (task.wanted->inherits_acl && is_worth_a_warning(policy_, task.wanted->acl))
+        report_.inherited.add(task.path());
       task.sets_data = task.starts_empty;
       ++(task.kind == Kind::create ? report_.created : report_.changed);
     } else if (op == OpCode::set_data) {
@@ -320,7 +329,7 @@ class Writer {
       return task.kind == Kind::remove && task.is_below_replaced == for_replacement;
     });
     if (policy_.is_restore || all.empty() ||
-        (postponed_.empty() && std::ranges::none_of(report_.skips, &Skip::lacks_permission)))
+        (postponed_.empty() && std::ranges::none_of(report_.skips, &Skip::stops_deletions)))
       return each(OpCode::remove, "deleted", Tasks(all.rbegin(), all.rend()));
     // A node that was renamed in the source would lose its only copy.
     for (const Task* const task : all) {
@@ -373,7 +382,9 @@ class Writer {
   // A node starts closed if its ACL might keep this session from filling it. In a restore, other clients must
   // also stay out until its sequence counter has caught up.
   Error choose_acl(Task& task) {
-    const int32_t needed = (task.is_parent ? kPermCreate : 0) | (task.had_children() ? kPermDelete : 0) |
+    // A copy learns only from the last child whether it must raise the counter.
+    const bool deletes = task.had_children() || (task.is_parent && !policy_.is_restore);
+    const int32_t needed = (task.is_parent ? kPermCreate : 0) | (deletes ? kPermDelete : 0) |
                            (task.starts_empty || task.sets_data ? kPermWrite : 0);
     const auto must_close = [&] {
       if (counters_.contains(task.path())) return true;
@@ -424,6 +435,30 @@ class Writer {
     task.starts_empty = true;
     const Error error = choose_acl(task);
     return error ? error : send(OpCode::create, {&task});
+  }
+
+  Error advance_queues(std::vector<Counter>& queues) {
+    std::vector<Request> reads;
+    reads.reserve(queues.size());
+    for (const Counter& queue : queues) reads.push_back({OpCode::exists, queue.path});
+    const std::vector<Response> found = session_.send(std::move(reads));
+    for (size_t i = 0; i < queues.size(); ++i) {
+      if (is_unanswered(found[i].err)) return Failure{found[i].err, queues[i].path};
+    }
+    round_ = Round::last;
+    postponed_.clear();
+    for (size_t i = 0; i < queues.size(); ++i) {
+      Counter& queue = queues[i];
+      const ErrorCode err = found[i].err;
+      if (err == ErrorCode::no_node) continue;  // it has a skip
+      queue.missing = queue.next - child_creations(found[i].stat);
+      if (err != ErrorCode::ok) {
+        report_.short_counters.push_back(queue);
+      } else if (queue.missing > 0) {
+        counters_.emplace(queue.path, &queue);
+      }
+    }
+    return advance_counters();
   }
 
   // The next sequence number of a node is the number of children that it has ever had.
@@ -517,6 +552,7 @@ class Copier {
   };
 
   Error add(Node&& node) {
+    numbers_.add(node);
     node.path = path_in(policy_.root, node.path);
     node.is_masked = policy_.acls && has_masked_digest(node.acl);
     if (!late_top_.empty() && !is_at_or_below(node.path, late_top_)) late_top_.clear();
@@ -542,14 +578,27 @@ class Copier {
     if (!error) error = read_present(wanted, present);
     if (!error && policy_.acls) error = parent_acls_.pass_down(wanted, present);
     if (!error && policy_.deletes) error = find_unwanted(wanted, present);
-    if (!error && is_last) error = read_unwanted(present);
+    if (!error && is_last && (!policy_.is_source_whole || policy_.is_source_whole()))
+      error = read_unwanted(present);
     if (error) return error;
     const Plan plan = make_plan(wanted, present, policy_, context_);
     if (!policy_.deletion_refusal.empty() && plan.count(Step::Kind::remove) > 0)
       return failure(policy_.deletion_refusal);
     report_.unchanged += plan.unchanged;
     report_.skips.insert(report_.skips.end(), plan.skips.begin(), plan.skips.end());
-    return writer_.write(plan, is_last);
+    return writer_.write(plan, is_last, is_last ? written_queues() : std::vector<Counter>());
+  }
+
+  std::vector<Counter> written_queues() {
+    std::vector<Counter> queues = numbers_.finish();
+    for (Counter& queue : queues) queue.path = path_in(policy_.root, queue.path);
+    std::erase_if(queues, [this](const Counter& queue) {
+      for (std::string_view above = queue.path;; above = parent_path(above)) {
+        if (context_.left_alone.contains(above) || context_.records.contains(above)) return true;
+        if (above.size() == 1) return false;
+      }
+    });
+    return queues;
   }
 
   // Begins with a sync, because a server that lags would make nodes look unchanged.
@@ -592,7 +641,8 @@ class Copier {
       }
       const ErrorCode err = session_.send({create})[0].err;
       if (err != ErrorCode::ok && err != ErrorCode::node_exists) return Failure{err, create.path};
-      if (err == ErrorCode::ok && inherits) report_.inherited.add(create.path);
+      if (err == ErrorCode::ok && inherits && is_worth_a_warning(policy_, create.acl))
+        report_.inherited.add(create.path);
     }
     return {};
   }
@@ -604,7 +654,7 @@ class Copier {
       if (!childless_.empty() && is_at_or_below(node.path, childless_)) continue;
       all.push_back(&present.emplace_back());
       all.back()->path = node.path;
-      if (policy_.acls || adds_readers(node.acl, open_acl())) with_acl.push_back(all.back());
+      if (policy_.acls || is_protected(node.acl) || !node.guard.empty()) with_acl.push_back(all.back());
     }
     if (Error error = fetch(session_, OpCode::get_acl, with_acl)) return error;
     if (Error error = fetch(session_, OpCode::get_data, all)) return error;
@@ -674,7 +724,8 @@ class Copier {
   Report report_;
   Admission admission_{session_, policy_};
   Writer writer_{session_, policy_, admission_, report_};
-  ParentAcls parent_acls_{session_};
+  ParentAcls parent_acls_{session_, policy_.replaces_acls};
+  SequenceNumbers numbers_;
   PlanContext context_;
   Batch batch_;
   Batch late_;  // the nodes below each `late_top_`; see may_hold_records()

@@ -5,7 +5,8 @@
 //    version are read again directly before the write, and the write itself checks the version.
 // 2. A step that fails for one node becomes a skip, and the other steps continue.
 // 3. A node is deleted for replacement only after the server has confirmed the permission to create it.
-// 4. A copy deletes nothing until it has read its whole source, and nothing after a missing permission.
+// 4. A copy deletes nothing until it has read its whole source, and nothing after a missing permission or
+//    a node that would gain readers.
 // 5. An ACL with fewer readers is set before the node's data, and one with more readers after it.
 //
 // A node is closed while it has a temporary ACL that admits this session (admission.h). In a restore that is
@@ -46,6 +47,7 @@ struct Report {
 Report apply_plan(Session& session, const Plan& plan, const Policy& policy);
 // Plans and writes `source` at Policy::root in batches, so that few values are in memory. It creates missing
 // ancestors, with the root's ACL if that is known and lets it create, and otherwise with their parent's.
+// At the end, it raises the sequence counters above the copied numbers (sequence_numbers.h).
 // Requires: the source delivers each subtree in one piece.
 Report copy_tree(Session& session, const Source& source, const Policy& policy);
 

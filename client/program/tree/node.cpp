@@ -69,6 +69,11 @@ bool has_masked_digest(const std::vector<OwnedAcl>& acl) {
   return is_masked;
 }
 
+bool has_password_hash(const std::vector<OwnedAcl>& acl) {
+  return std::ranges::any_of(
+      acl, [](const OwnedAcl& entry) { return entry.scheme == "digest" && !is_masked_entry(entry); });
+}
+
 bool adds_readers(const std::vector<OwnedAcl>& before, const std::vector<OwnedAcl>& after) {
   for (const OwnedAcl& reader : after) {
     bool is_new = !before.empty() && (reader.perms & kPermRead) != 0;

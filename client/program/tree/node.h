@@ -29,6 +29,9 @@ struct Node {
   std::string path;
   std::optional<std::string> data = {};  // none: null
   std::vector<OwnedAcl> acl = {};        // empty: unknown
+  // If it is not empty, only its readers may read the node, whatever `acl` says. In a copy, it is the ACL of
+  // an isolated source's top-level node. In a restore, it is the ACL with which the node was deleted.
+  std::vector<OwnedAcl> guard = {};
   Stat stat = {};
   int64_t type = 0;           // 0, or the mark of a container or a TTL (protocol/client/owner.h)
   int64_t counter = 0;        // the number of its next sequential child, if the source knows it
@@ -71,6 +74,10 @@ std::string path_below(std::string_view root, std::string_view path);
 bool is_system_path(std::string_view chroot, std::string_view path);
 // False for ephemeral nodes and for /zookeeper, unless the tree begins there.
 bool is_part_of_tree(std::string_view chroot, std::string_view root, const Node& node);
+// "/a" for "/a/b". Requires: `path` is absolute.
+inline std::string_view top_level_of(std::string_view path) {
+  return path.substr(0, path.find('/', 1));
+}
 bool tree_less(std::string_view a, std::string_view b);
 void sort_nodes(Nodes& nodes);
 
@@ -79,5 +86,11 @@ bool has_masked_digest(const std::vector<OwnedAcl>& acl);
 // Whether `after` lets somebody read whom `before` does not. False if `before` is unknown.
 bool adds_readers(const std::vector<OwnedAcl>& before, const std::vector<OwnedAcl>& after);
 const std::vector<OwnedAcl>& open_acl();
+// Whether `acl` is known, and does not let everybody read.
+inline bool is_protected(const std::vector<OwnedAcl>& acl) {
+  return adds_readers(acl, open_acl());
+}
+// Whether it has a digest that is not masked, from which a weak password can be guessed.
+bool has_password_hash(const std::vector<OwnedAcl>& acl);
 
 }  // namespace paddock::client::tree

@@ -25,6 +25,10 @@ Error ParentAcls::pass_down(Nodes& wanted, const Nodes& present) {
   for (Node& node : wanted) {
     while (next != present.end() && tree_less(next->path, node.path)) ++next;
     const Node* const existing = next != present.end() && next->path == node.path ? &*next : nullptr;
+    if (existing == nullptr && !replaces_acls_ && node.is_masked && !is_protected(node.acl)) {
+      node.acl.clear();
+      node.is_masked = false;
+    }
     if (existing == nullptr && node.acl.empty() && node.state == State::readable) {
       if (Error error = inherited_by(node.path, node.acl)) return error;
       node.inherits_acl = true;
@@ -34,7 +38,12 @@ Error ParentAcls::pass_down(Nodes& wanted, const Nodes& present) {
       node.acl = acl_after_copy(node, existing);
       std::erase_if(node.acl, is_derived_login);
     }
-    if (node.is_parent) parents_[node.path] = table_.number_of(acl_after_copy(node, existing));
+    if (!node.is_parent) continue;
+    // If the parent keeps an ACL with more readers, its new children get the one that it has at the source.
+    const bool keeps_acl = existing != nullptr && !replaces_acls_ && !adds_readers(node.acl, existing->acl) &&
+                           std::ranges::none_of(existing->acl, is_derived_login);
+    parents_[node.path] =
+        table_.number_of(keeps_acl ? acl_after_copy({}, existing) : acl_after_copy(node, existing));
   }
   return {};
 }

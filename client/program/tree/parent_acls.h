@@ -2,6 +2,8 @@
 //
 // The parent's ACL is the one that it has after the copy, never a temporary one. If that ACL is masked or
 // unreadable, the node's ACL stays unknown, and the plan skips the node.
+//
+// Unless the copy replaces ACLs, a masked ACL that lets everybody read counts as none.
 #pragma once
 
 #include <unordered_map>
@@ -13,7 +15,7 @@ namespace paddock::client::tree {
 class ParentAcls {
  public:
   // `session` must outlive it.
-  explicit ParentAcls(Session& session) : session_(session) {}
+  ParentAcls(Session& session, bool replaces_acls) : session_(session), replaces_acls_(replaces_acls) {}
 
   // Completes one batch. Both trees are in tree order, and `present` has its ACLs.
   Error pass_down(Nodes& wanted, const Nodes& present);
@@ -22,6 +24,7 @@ class ParentAcls {
 
  private:
   Session& session_;
+  const bool replaces_acls_;
   PackedNodes table_;                                  // only for its numbers of ACLs
   std::unordered_map<std::string, uint32_t> parents_;  // 0: unknown
 };

@@ -56,6 +56,11 @@ bool is_persistent(const Node* node) {
   return node != nullptr && !node->is_ephemeral();
 }
 
+std::vector<OwnedAcl> without_derived_logins(std::vector<OwnedAcl> acl) {
+  std::erase_if(acl, is_derived_login);
+  return acl;
+}
+
 // One path in both trees.
 struct Pair {
   std::string_view path;
@@ -68,7 +73,8 @@ struct Pair {
   bool is_record = false;
   bool is_undeletable = false;
   bool is_above_lock = false;
-  bool is_replaced = false;  // itself or an ancestor
+  bool is_replaced = false;         // itself or an ancestor
+  bool is_newly_protected = false;  // or, if it is absent, its closest present ancestor is
 };
 
 class Planner {
@@ -145,11 +151,18 @@ class Planner {
           context_.reported.insert(*top).second)
         plan_.skips.push_back({Reason::sessions, *top});
     }
-    if (present == nullptr) return;
+    if (present == nullptr) {
+      pair.is_newly_protected =
+          pair.parent != nullptr ? pair.parent->is_newly_protected : policy_.has_newly_protected_parent;
+      return;
+    }
+    pair.is_newly_protected =
+        policy_.is_restore && wanted != nullptr && !is_protected(wanted->acl) && is_protected(present->acl);
     const bool is_lock = pair.is_held || pair.is_record;
     const bool stays = is_lock || present->state != State::readable || present->is_ephemeral() ||
                        pair.path.size() == 1 ||
-                       (wanted != nullptr && (wanted->state != State::readable || is_masked(*wanted)));
+                       (wanted != nullptr && (wanted->state != State::readable || is_masked(pair) ||
+                                              (!policy_.may_add_readers && replacement_exposes(pair))));
     for (Pair* above = &pair; stays && above != nullptr; above = above->parent) {
       above->is_undeletable = true;
       above->is_above_lock = above->is_above_lock || is_lock;
@@ -157,13 +170,60 @@ class Planner {
   }
 
   Differences differences(const Pair& pair) const {
-    return {*pair.wanted, *pair.present, {.acls = policy_.acls, .types = policy_.is_restore, .nulls = true}};
+    const bool acls = policy_.replaces_acls || (policy_.acls && has_temporary_acl(pair));
+    return {*pair.wanted, *pair.present, {.acls = acls, .types = policy_.is_restore, .nulls = true}};
+  }
+  // An interrupted copy has created the node.
+  static bool has_temporary_acl(const Pair& pair) {
+    return std::ranges::any_of(pair.present->acl, is_derived_login) &&
+           without_derived_logins(pair.present->acl) == pair.wanted->acl;
   }
   bool differs(const Pair& pair) const {
     return pair.wanted == nullptr || pair.present == nullptr || differences(pair).any();
   }
-  bool is_masked(const Node& node) const { return policy_.acls && node.is_masked; }
+  bool is_masked(const Pair& pair) const {
+    return pair.wanted->is_masked && (pair.present == nullptr ? policy_.acls : policy_.replaces_acls);
+  }
   bool is_system(std::string_view path) const { return is_system_path(policy_.chroot, path); }
+
+  std::string whole_path(const Pair& pair) const {
+    return policy_.chroot.empty() ? std::string(pair.path)
+                                  : path_in(policy_.chroot, path_below("/", pair.path));
+  }
+
+  void note_gate(const Pair& pair, const std::vector<OwnedAcl>& acl) {
+    if (!policy_.gate || top_level_of(pair.path) != pair.path) return;
+    const std::string path = whole_path(pair);
+    if (top_level_of(path) != path) return;
+    std::vector<OwnedAcl>& entries = context_.gates[path];
+    if (pair.present != nullptr) entries = without_derived_logins(pair.present->acl);
+    entries.insert(entries.end(), acl.begin(), acl.end());
+  }
+
+  std::vector<OwnedAcl> gate_above(const Pair& pair) const {
+    const std::string path = whole_path(pair), top(top_level_of(path));
+    const auto present = policy_.gate && top != path ? policy_.gate(top) : std::nullopt;
+    if (!present) return open_acl();
+    if (const auto planned = context_.gates.find(top); planned != context_.gates.end())
+      return planned->second;
+    return present->empty() ? open_acl() : *present;
+  }
+
+  // Whether the wanted data gains a reader under `acl`. A client may have several identities, so either that
+  // ACL or the gate must exclude all others by itself.
+  bool exposes(const Pair& pair, const std::vector<OwnedAcl>& acl) const {
+    const auto exceeds = [&](const std::vector<OwnedAcl>& limit) {
+      return adds_readers(limit, acl) && adds_readers(limit, gate_above(pair));
+    };
+    return exceeds(pair.wanted->acl) || exceeds(pair.wanted->guard);
+  }
+
+  bool replacement_exposes(const Pair& pair) const {
+    return policy_.is_restore &&
+           (adds_readers(pair.present->acl, pair.wanted->acl) || exposes(pair, pair.wanted->acl));
+  }
+
+  Reason exposure_reason() const { return policy_.is_restore ? Reason::protected_since : Reason::exposed; }
 
   bool is_covered(const Pair& pair) {
     if (pair.is_record || top_of(context_.left_alone, pair.path) != nullptr) return false;
@@ -177,7 +237,8 @@ class Planner {
   bool is_left_closed(const Pair& pair, bool awaits_data) const {
     const std::vector<OwnedAcl>& acl = pair.present->acl;
     // An existing node is closed by a change of its ACL, and only to get its data.
-    if (!policy_.acls || pair.present->stat.aversion > (awaits_data ? 1 : 0) || acl == pair.wanted->acl)
+    if (!policy_.replaces_acls || pair.present->stat.aversion > (awaits_data ? 1 : 0) ||
+        acl == pair.wanted->acl)
       return false;
     std::vector<OwnedAcl> writer = acl;
     std::erase_if(writer, [&](const OwnedAcl& entry) { return entry.perms != writer_perms(awaits_data); });
@@ -212,7 +273,7 @@ class Planner {
     const Node& wanted = *pair.wanted;
     if (!policy_.is_restore || !is_persistent(pair.present) || wanted.state == State::hidden) return false;
     if (pair.present->state != State::readable) return !policy_.overwrites && !pair.is_parent;
-    if (wanted.state != State::purged && !is_masked(wanted)) return false;
+    if (wanted.state != State::purged && !is_masked(pair)) return false;
     if (!policy_.overwrites) return !may_be_recreated_parent(pair);
     const Stat &then = wanted.stat, &now = pair.present->stat;
     return then.czxid != 0 && then.czxid == now.czxid && then.mzxid == now.mzxid &&
@@ -237,18 +298,27 @@ class Planner {
       return skip(Reason::purged, pair, is_hidden || !is_persistent(present));
     if (wanted.state == State::hidden || is_hidden) return skip(Reason::unreadable, pair, true);
     if (present != nullptr && present->is_ephemeral()) return skip(Reason::occupied, pair, true);
-    if (is_masked(wanted))
+    if (is_masked(pair))
       return skip(policy_.is_restore ? Reason::unreadable : Reason::masked, pair, present == nullptr);
     if (policy_.acls && !policy_.is_restore && present == nullptr && wanted.acl.empty())
       return skip(Reason::unknown_acl, pair, true);
     if (pair.is_held) return plan_held(pair);
     if (present == nullptr) {
-      Step& step = add(Kind::create, pair);
-      step.later_changes = wanted.later_changes;
-      step.exposes = !policy_.acls && adds_readers(wanted.acl, open_acl());
+      plan_creation(pair);
     } else if (!policy_.is_restore || !policy_.overwrites || !plan_replacement(pair)) {
       plan_change(pair);
     }
+  }
+
+  void plan_creation(Pair& pair) {
+    const std::vector<OwnedAcl>& acl = policy_.acls ? pair.wanted->acl : open_acl();
+    // `setAcl -R` on an ancestor would have protected the node if it had still existed.
+    const bool is_exposed = exposes(pair, acl) || (pair.is_newly_protected && !is_protected(acl));
+    if (is_exposed && !policy_.may_add_readers) return skip(exposure_reason(), pair, true);
+    note_gate(pair, acl);
+    Step& step = add(Kind::create, pair);
+    step.later_changes = pair.wanted->later_changes;
+    step.exposes = is_exposed;
   }
 
   void plan_held(Pair& pair) {
@@ -281,7 +351,9 @@ class Planner {
     }
     if (!different.type && !would_expire(pair) && (pair.parent == nullptr || !pair.parent->is_replaced))
       return false;
-    add(Kind::replace, pair).later_changes = different.any() ? std::max(1, pair.wanted->later_changes) : 0;
+    Step& step = add(Kind::replace, pair);
+    step.later_changes = different.any() ? std::max(1, pair.wanted->later_changes) : 0;
+    step.exposes = replacement_exposes(pair);
     return true;
   }
 
@@ -315,15 +387,28 @@ class Planner {
     // Opening a node that was created closed is the last step of its creation.
     if (is_closed && !policy_.creates && present.stat.aversion == 0) return;
     const Repair repair = overwrites || is_closed ? Repair() : plan_repair(pair);
-    const bool sets_data = different.data && (overwrites || is_unfilled || repair.data);
-    const bool sets_acl = different.acl && (overwrites || repair.acl) && !is_closed;
+    bool sets_data = different.data && (overwrites || is_unfilled || repair.data);
+    bool sets_acl = different.acl && (overwrites || repair.acl) && !is_closed;
+    const bool opens = sets_acl && adds_readers(present.acl, wanted.acl);
+    // A copy replaces an ACL only on request, but that request does not cover the source's isolation.
+    const bool keeps_acl =
+        opens && !policy_.may_add_readers && (policy_.is_restore || exposes(pair, wanted.acl));
+    sets_acl = sets_acl && !keeps_acl;
+    const bool exposes_data = sets_data && exposes(pair, sets_acl || is_closed ? wanted.acl : present.acl);
+    if (exposes_data && !policy_.may_add_readers) {
+      sets_data = false;
+      skip(exposure_reason(), pair);
+    } else if (keeps_acl) {
+      skip(Reason::keeps_acl, pair);
+    }
     if (!different.data) ++plan_.unchanged;
     if (!sets_data && !sets_acl && !is_closed) return;
+    if (sets_acl) note_gate(pair, wanted.acl);
     Step& step = add(Kind::change, pair);
     step.sets_data = sets_data;
     step.sets_acl = sets_acl;
     step.is_closed = is_closed;
-    step.exposes = sets_acl ? adds_readers(present.acl, wanted.acl) : adds_readers(wanted.acl, present.acl);
+    step.exposes = (sets_acl && opens) || (sets_data && exposes_data);
     // A node that was deleted and created again has changed, although no write to it is counted.
     if ((sets_data && !is_unfilled) || sets_acl) step.later_changes = std::max(1, wanted.later_changes);
   }
@@ -359,6 +444,36 @@ std::string type_text(int64_t type) {
   if (kind_of_owner(type) == NodeKind::ttl)
     return fmt::format("a node with a TTL of {} ms", ttl_ms_of_owner(type));
   return type == kContainerOwner ? "a container" : "a persistent node";
+}
+
+std::string action_text(const Step& step) {
+  if (step.kind == Kind::remove) return fmt::format("- {} (created since)", step.path());
+  if (step.kind == Kind::replace) {
+    const bool is_own_type = !step.is_below_replaced || step.wanted->type != step.present->type;
+    return fmt::format("~ {} (deleted and created again {})", step.path(),
+                       is_own_type ? "as " + type_text(step.wanted->type) : "with its parent");
+  }
+  const std::string text = fmt::format("{} {}", step.kind == Kind::create ? '+' : '~', step.path());
+  if (step.later_changes == 0)
+    return step.is_closed ? text + " (an earlier restore has left it closed)" : text;
+  const std::string times = step.later_changes == 1 ? "once" : fmt::format("{} times", step.later_changes);
+  return fmt::format("{} (changed {} since)", text, times);
+}
+
+std::string short_acl_text(const std::vector<OwnedAcl>& acl) {
+  std::string text;
+  for (const auto& [perms, scheme, id] : acl) {
+    text += fmt::format("{}{}:{}:", text.empty() ? "" : ",", scheme,
+                        scheme == "digest" ? id.substr(0, id.find(':')) : id);
+    for (const auto& [bit, letter] : std::initializer_list<std::pair<int32_t, char>>{{kPermCreate, 'c'},
+                                                                                     {kPermDelete, 'd'},
+                                                                                     {kPermRead, 'r'},
+                                                                                     {kPermWrite, 'w'},
+                                                                                     {kPermAdmin, 'a'}}) {
+      if ((perms & bit) != 0) text += letter;
+    }
+  }
+  return text;
 }
 
 }  // namespace
@@ -409,6 +524,7 @@ Error compare(PackedNodes& wanted, const Source& present, const Aspects& aspects
       if (!Differences(wanted.at(*index), node, aspects).any()) return Error();
     }
     different.add({.path = std::move(node.path),
+                   .acl = std::move(node.acl),
                    .stat = node.stat,
                    .counter = node.counter,
                    .has_stat = aspects.versions});
@@ -449,18 +565,14 @@ bool is_derived_login(const OwnedAcl& entry) {
   return entry.scheme == "digest" && entry.id.starts_with(kDerivedUserPrefix);
 }
 
+std::string acl_change_text(const std::vector<OwnedAcl>& from, const std::vector<OwnedAcl>& to) {
+  return fmt::format("ACL {} -> {}", short_acl_text(from), short_acl_text(to));
+}
+
 std::string step_text(const Step& step) {
-  if (step.kind == Kind::remove) return fmt::format("- {} (created since)", step.path());
-  if (step.kind == Kind::replace) {
-    const bool is_own_type = !step.is_below_replaced || step.wanted->type != step.present->type;
-    return fmt::format("~ {} (deleted and created again {})", step.path(),
-                       is_own_type ? "as " + type_text(step.wanted->type) : "with its parent");
-  }
-  const std::string text = fmt::format("{} {}", step.kind == Kind::create ? '+' : '~', step.path());
-  if (step.later_changes == 0)
-    return step.is_closed ? text + " (an earlier restore has left it closed)" : text;
-  const std::string times = step.later_changes == 1 ? "once" : fmt::format("{} times", step.later_changes);
-  return fmt::format("{} (changed {} since)", text, times);
+  std::string text = action_text(step);
+  if (step.changes_acl()) text += "; " + acl_change_text(step.present->acl, step.wanted->acl);
+  return step.exposes ? text + "; adds readers" : text;
 }
 
 std::string skip_text(const Skip& skip) {
@@ -472,6 +584,12 @@ std::string skip_text(const Skip& skip) {
       return path + " is left out: the digests in its ACL are masked";
     case Reason::unknown_acl:
       return path + " is left out: the source has no ACL for it, and you may not read its parent's whole ACL";
+    case Reason::exposed:
+      return path + " is left out: more clients could read it than at the source";
+    case Reason::protected_since:
+      return path + " is left out: it or an ancestor has been protected since";
+    case Reason::keeps_acl:
+      return path + " keeps its present ACL: the other one would add readers";
     case Reason::purged:
       return path + " is left out: its value was purged";
     case Reason::omitted:
@@ -488,13 +606,13 @@ std::string skip_text(const Skip& skip) {
     case Reason::undeletable:
       return path + " is not deleted: it contains an ephemeral or unreadable node";
     case Reason::other_type:
-      return path + " keeps its present type: it contains an ephemeral or unreadable node";
+      return path + " keeps its present type: it contains an ephemeral, unreadable or newly protected node";
     case Reason::above_lock:
       return path + " is not deleted: it contains a Consul lock or session";
     case Reason::changed:
       return path + " has changed meanwhile, and stays as it is";
     case Reason::kept:
-      return path + " is not deleted, because a permission is missing for another node";
+      return path + " is not deleted, because another node was skipped";
     case Reason::denied:
       break;
   }

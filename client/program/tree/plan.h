@@ -2,6 +2,8 @@
 //
 // These rules apply to every write to a server. The writer (apply.h) enforces the last three.
 //
+//   The data would gain readers           skip it, unless Policy::may_add_readers
+//   The wanted ACL has more readers       in a restore, keep the present ACL, with the same exception
 //   The wanted ACL has masked digests     skip the node: nobody could authenticate to it again
 //   A new node's ACL is unknown           skip it, unless it has got its parent's (parent_acls.h)
 //   A Consul session holds the key        skip it, in either tree, and the agents' records of sessions
@@ -21,6 +23,7 @@
 #pragma once
 
 #include <list>
+#include <map>
 #include <set>
 
 #include "client/program/tree/source.h"
@@ -30,9 +33,11 @@ namespace paddock::client::tree {
 struct Policy {
   std::string root = "/";
   std::string chroot = {};
-  // A restore also brings back types and sequence counters, and can be resumed. A copy does neither.
+  // A restore also brings back types and exact sequence counters, and can be resumed. A copy does neither.
   bool is_restore = false;
-  bool acls = true;
+  bool acls = true;           // otherwise new nodes are open
+  bool replaces_acls = true;  // of existing nodes; it requires `acls`
+  bool may_add_readers = false;
   bool overwrites = true;  // otherwise a restore keeps existing nodes, and a copy fails at them
   bool deletes = true;
   bool creates = true;
@@ -41,6 +46,13 @@ struct Policy {
   int64_t now_ms = 0;          // since 1970; decides whether a TTL node is about to expire
   // If it is not empty, a copy fails with this message instead of writing a batch that deletes a node.
   std::string deletion_refusal = {};
+  // A copy asks this after the source's last node, and deletes nothing for false.
+  std::function<bool()> is_source_whole = nullptr;
+  // The present ACL of a top-level node, whose path includes the chroot. Empty if the node is missing, and
+  // nothing without isolation. It can cost a connection, so a plan asks only if the answer decides a step.
+  std::function<std::optional<std::vector<OwnedAcl>>(const std::string&)> gate = nullptr;
+  // In a restore: everybody could read the parent of `root` at the wanted point, and cannot now.
+  bool has_newly_protected_parent = false;
 };
 
 struct Step {
@@ -58,6 +70,7 @@ struct Step {
   int32_t later_changes = 0;  // how many writes to the data or the ACL it reverts
 
   const std::string& path() const { return (wanted != nullptr ? wanted : present)->path; }
+  bool changes_acl() const { return sets_acl || (kind == Kind::replace && wanted->acl != present->acl); }
 };
 
 // New sequential nodes below `path` must get numbers from `next` on.
@@ -73,6 +86,9 @@ struct Skip {
     unreadable,
     masked,
     unknown_acl,
+    exposed,          // a copy would add readers to its data
+    protected_since,  // a restore would
+    keeps_acl,        // the wanted ACL would add readers; the data is written
     purged,
     omitted,
     system,
@@ -83,7 +99,7 @@ struct Skip {
     other_type,   // the node has another type, and such a descendant
     above_lock,   // as the last two, because of `held` or `sessions`
     changed,      // from the writer
-    kept,         // from the writer: not deleted, because another step was denied
+    kept,         // from the writer: not deleted, because of a skip with `stops_deletions()`
     denied,       // from the writer
   };
   Reason reason = Reason::unreadable;
@@ -92,6 +108,10 @@ struct Skip {
   bool lacks_permission() const {
     return reason == Reason::denied || reason == Reason::unreadable || reason == Reason::unknown_acl;
   }
+  bool protects_data() const {
+    return reason == Reason::exposed || reason == Reason::protected_since || reason == Reason::keeps_acl;
+  }
+  bool stops_deletions() const { return lacks_permission() || reason == Reason::exposed; }
 };
 
 struct Plan {
@@ -115,6 +135,8 @@ struct PlanContext {
   PathSet records;     // directories of the agents' records
   PathSet reported;    // those of `records` that have a skip
   PathSet key_bases;   // parents of a wanted node "kv"
+  // For each top-level node whose ACL a copy sets, all entries that it has meanwhile.
+  std::map<std::string, std::vector<OwnedAcl>, std::less<>> gates;
 };
 
 // Both trees are in tree order. A batch may lack the parents that earlier batches had, but a node to delete
@@ -148,6 +170,8 @@ std::vector<OwnedAcl> closed_acl(std::vector<OwnedAcl> acl, const std::vector<Ow
 inline constexpr std::string_view kDerivedUserPrefix = "paddock-temporary-";
 bool is_derived_login(const OwnedAcl& entry);
 
+// "ACL digest:app:cdrwa -> world:anyone:r". It leaves out the hashes.
+std::string acl_change_text(const std::vector<OwnedAcl>& from, const std::vector<OwnedAcl>& to);
 // "+ /app/db", "~ /app/web (changed 2 times since)", "- /app/new (created since)"
 std::string step_text(const Step& step);
 // "/app/leader is left out: an ephemeral node has that path now"

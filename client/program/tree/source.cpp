@@ -18,6 +18,7 @@ struct RecordHeader {
   bool has_data : 1;
   bool has_numbers : 1;  // the type and the counter, which are mostly 0
   bool has_stat : 1;
+  bool has_guard : 1;
 };
 
 void append_raw(std::string& record, const auto& value) {
@@ -131,8 +132,9 @@ void PackedNodes::add(const Node& node) {
   const bool has_numbers = node.type != 0 || node.counter != 0;
   buffer_.clear();
   append_raw(buffer_, RecordHeader{path_size, number_of(node.acl), node.state, node.has_type,
-                                   node.data.has_value(), has_numbers, node.has_stat});
+                                   node.data.has_value(), has_numbers, node.has_stat, !node.guard.empty()});
   buffer_.append(node.path).append(node.bytes());
+  if (!node.guard.empty()) append_raw(buffer_, number_of(node.guard));
   if (has_numbers) append_raw(buffer_, node.type);
   if (has_numbers) append_raw(buffer_, node.counter);
   if (node.has_stat) append_raw(buffer_, node.stat);
@@ -163,6 +165,11 @@ Node PackedNodes::unpack(const Bytes& record) const {
   if (header.has_stat) pop_raw(bytes, node.stat);
   if (header.has_numbers) pop_raw(bytes, node.counter);
   if (header.has_numbers) pop_raw(bytes, node.type);
+  if (header.has_guard) {
+    uint32_t guard = 0;
+    pop_raw(bytes, guard);
+    node.guard = acls_[guard - 1];
+  }
   if (header.has_data) node.data.emplace(bytes.data(), bytes.size());
   if (header.acl != 0) node.acl = acls_[header.acl - 1];
   return node;

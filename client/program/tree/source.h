@@ -49,7 +49,7 @@ class BytePacker {
   std::shared_ptr<std::string> block_;  // never grows beyond its capacity
 };
 
-// A list of nodes without an allocation for each. It keeps their path, data, ACL, stat, type and state.
+// A list of nodes without an allocation for each. It keeps their path, data, ACLs, stat, type and state.
 class PackedNodes {
  public:
   void add(const Node& node);

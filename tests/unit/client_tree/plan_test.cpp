@@ -281,6 +281,29 @@ TEST_CASE("a parent that is made anew goes on with its numbers") {
   CHECK(plan_undo(then.tree, now.tree, "/queue").counters.empty());
 }
 
+TEST_CASE("a restore neither opens a protected node nor replaces it, unless that is requested") {
+  Tree then, now;
+  then.add("/a", "old").type = GENERATE(int64_t{0}, kContainerOwner);
+  now.add("/a", "new").acl = {{kPermAll, "digest", "ann:hash"}};
+  const Plan plan = plan_undo(then.tree, now.tree, "/a");
+  CHECK(texts_of(plan) == std::vector<std::string>{"~ /a (changed once since)"});
+  CHECK(plan.count(Reason::keeps_acl) == 1);
+  CHECK_THAT(texts_of(plan_undo(then.tree, now.tree, "/a", {.may_add_readers = true})).at(0),
+             Catch::EndsWith("; ACL digest:ann:cdrwa -> world:anyone:cdrwa; adds readers"));
+}
+
+TEST_CASE("a client with two identities counts as a reader below a gate") {
+  Tree source;
+  Node& node = source.add("/shop/a", "secret");
+  node.acl = {{kPermAll, "ip", "10.0.0.0/8"}};
+  node.guard = {{kPermAll, "x509", "CN=web"}};
+  for (const char* const owner : {"CN=shop", "CN=web"}) {
+    const std::vector<OwnedAcl> gate = {{kPermRead, "x509", owner}};
+    const Policy policy{.root = "/shop/a", .gate = [&](const std::string&) { return std::optional(gate); }};
+    CHECK(make_plan(source.tree, {}, policy).steps.size() == (owner == node.guard[0].id ? 1 : 0));
+  }
+}
+
 std::string compared(const Nodes& left, const Nodes& right) {
   PackedNodes wanted, present;
   for (const Node& node : left) wanted.add(node);

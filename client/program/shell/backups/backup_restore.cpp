@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <map>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "client/program/shell/output/progress.h"
 #include "client/program/shell/trees/subtree.h"
 #include "client/program/shell/trees/zk_past.h"
+#include "client/program/tree/apply.h"
 #include "client/program/tree/plan.h"
 
 namespace paddock::client::shell {
@@ -44,6 +46,8 @@ const char* consequences_of(RestoreScope scope) {
 struct RestoreForecast {
   std::vector<std::string> created, changed, deleted;
   bool replaces_etcd = false;
+  std::map<std::string, std::string> acl_changes = {};  // as text, for paths in `changed`
+  tree::Tally opened = {};                              // the nodes among them that gain readers
   bool is_empty() const { return created.empty() && changed.empty() && deleted.empty() && !replaces_etcd; }
 };
 
@@ -52,6 +56,13 @@ RestoreForecast further_changes(const RestoreForecast& all, const RestoreForecas
   RestoreForecast further;
   for (const auto kind : {&RestoreForecast::created, &RestoreForecast::changed, &RestoreForecast::deleted})
     std::ranges::set_difference(all.*kind, known.*kind, std::back_inserter(further.*kind), tree::tree_less);
+  for (const auto& change : all.acl_changes) {
+    const auto shown = known.acl_changes.find(change.first);
+    if (shown != known.acl_changes.end() && shown->second == change.second) continue;
+    further.acl_changes.insert(change);
+    const auto place = std::ranges::lower_bound(further.changed, change.first, tree::tree_less);
+    if (place == further.changed.end() || *place != change.first) further.changed.insert(place, change.first);
+  }
   further.replaces_etcd = all.replaces_etcd && !known.replaces_etcd;
   return further;
 }
@@ -81,6 +92,7 @@ class RestoreFromBackup {
     }
     if (is_restored()) return nothing_to_do();
     if (changes_) show(*changes_);
+    if (const ExitCode code = check_readers(); code != ExitCode::ok) return code;
     shell_.complain(consequences_of(scope_));
     if (changes_ && changes_->replaces_etcd)
       shell_.complain(
@@ -164,6 +176,12 @@ class RestoreFromBackup {
        : step.wanted ? changes.changed
                      : changes.deleted)
           .push_back(step.path());
+      if (step.kind != tree::Step::Kind::change) return;
+      const std::vector<OwnedAcl>&from = step.present->acl, &to = step.wanted->acl;
+      if (from == to || from.empty() || to.empty()) return;
+      const bool opens = tree::adds_readers(from, to);
+      changes.acl_changes[step.path()] = tree::acl_change_text(from, to) + (opens ? "; adds readers" : "");
+      if (opens) changes.opened.add(step.path());
     });
     if (scope_ == RestoreScope::znodes) changes_->replaces_etcd = false;
     if (scope_ == RestoreScope::etcd) changes_ = RestoreForecast{{}, {}, {}, changes_->replaces_etcd};
@@ -178,9 +196,19 @@ class RestoreFromBackup {
     if (further.is_empty()) return ExitCode::ok;
     shell_.complain("Clients have changed the tree meanwhile. The restore also reverts these changes:");
     show(further);
+    if (const ExitCode code = check_readers(); code != ExitCode::ok) return code;
     if (arguments_.has("--yes") || std::exchange(has_asked_again_, true)) return ExitCode::ok;
     shell_.complain("It will revert further changes without asking");
     return confirm();
+  }
+
+  ExitCode check_readers() {
+    if (!changes_ || changes_->opened.count == 0 || arguments_.has(kAddReadersFlag.name)) return ExitCode::ok;
+    return shell_.fail(
+        ExitCode::refused,
+        fmt::format("The backup's ACLs let more clients read {}. Nothing was changed. To restore "
+                    "them anyway, add {}",
+                    changes_->opened.text(), kAddReadersFlag.name));
   }
 
   ExitCode confirm() {
@@ -217,7 +245,7 @@ class RestoreFromBackup {
     if (scope_ == RestoreScope::etcd)
       return shell_.complain("All of etcd's keys, leases, users and roles are replaced with the backup's");
     show_paths('+', changes.created);
-    show_paths('~', changes.changed);
+    show_paths('~', changes.changed, changes.acl_changes);
     show_paths('-', changes.deleted);
     shell_.complain(fmt::format("{} to create, {} to change, {} to delete", changes.created.size(),
                                 changes.changed.size(), changes.deleted.size()));
@@ -227,11 +255,19 @@ class RestoreFromBackup {
                         : "etcd's keys, leases and users are replaced too, and its history is compacted");
   }
 
-  void show_paths(char mark, const std::vector<std::string>& paths) {
-    const size_t shown = arguments_.has("--all") ? paths.size() : std::min(paths.size(), kPathsShown);
-    for (size_t i = 0; i < shown; ++i) shell_.complain(fmt::format("{} {}", mark, paths[i]));
-    if (shown < paths.size())
-      shell_.complain(fmt::format("  and {} more like these (--all shows them)", paths.size() - shown));
+  void show_paths(char mark, const std::vector<std::string>& paths,
+                  const std::map<std::string, std::string>& acl_changes = {}) {
+    const size_t most = arguments_.has("--all") ? SIZE_MAX : kPathsShown;
+    size_t count = 0;
+    for (const std::string& path : paths) {
+      if (const auto change = acl_changes.find(path); change != acl_changes.end()) {
+        shell_.complain(fmt::format("{} {}; {}", mark, path, change->second));
+      } else if (++count <= most) {
+        shell_.complain(fmt::format("{} {}", mark, path));
+      }
+    }
+    if (count > most)
+      shell_.complain(fmt::format("  and {} more like these (--all shows them)", count - most));
   }
 
   // --- The restore

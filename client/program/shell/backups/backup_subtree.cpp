@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <utility>
 
 #include "client/program/shell/backups/backup_choice.h"
@@ -31,11 +32,15 @@ class BackupSubtree {
   }
   const BackupChoice& choice() const { return choice_; }
 
+  // After read(), for a path at or above its root.
+  const std::vector<OwnedAcl>& acl_of(std::string_view path) { return ancestor_acls_[std::string(path)]; }
+
   // Delivers each parent before its children, with the paths that they have in the backup. Only success
   // shows that the whole backup is intact.
   ExitCode read(const std::string& root, const std::function<void(tree::Node&&)>& take) {
     bool is_absent = true;
     tree::SnapshotReader reader([&](tree::Node&& node) {
+      if (is_at_or_below(root, node.path)) ancestor_acls_[node.path] = node.acl;
       if (!is_at_or_below(node.path, root)) return;
       is_absent = false;
       take(std::move(node));
@@ -58,6 +63,7 @@ class BackupSubtree {
   const Arguments& arguments_;
   const BackupFolder folder_;
   BackupChoice choice_{shell_, folder_};
+  std::map<std::string, std::vector<OwnedAcl>> ancestor_acls_;
 };
 
 // A node may have given out sequence numbers between the backup and its deletion. Only the change history
@@ -104,8 +110,9 @@ class CounterRaiser {
       has_history_ = !view.value.nodes.empty() && view.value.nodes.size() <= query.paths.size();
       if (!has_history_) return;
       for (const NodeVersion& version : view.value.nodes) {
-        int64_t& counter = nodes_[first++].counter;
-        counter = std::max<int64_t>(counter, version.creations);
+        tree::Node& node = nodes_[first++];
+        node.counter = std::max<int64_t>(node.counter, version.creations);
+        node.later_changes = version.later_changes;
       }
       most = 2 * view.value.nodes.size();  // large values leave room for few nodes in a response
     }
@@ -157,6 +164,9 @@ tree::Source backup_source(Shell& shell, const Place& place) {
         node.state = tree::State::omitted;
         ++omitted;
       }
+      if (const std::string_view top = tree::top_level_of(place.path);
+          node.path == place.path && top != node.path)
+        node.guard = subtree.acl_of(top);
       node.path = tree::path_below(place.path, node.path);
       return take(std::move(node));
     });
@@ -177,6 +187,8 @@ ExitCode restore_subtree_from_backup(Shell& shell, const Arguments& arguments) {
   if (code == ExitCode::ok) code = shell.log_in(arguments);
   if (code != ExitCode::ok) return code;
   restore.at = subtree.choice().name();
+  restore.zxid = subtree.choice().backup().zxid;
+  restore.parent_acl = [&] { return subtree.acl_of(parent_path(stored_root)); };
   restore.read_wanted = [&](bool has_history, const std::function<void(tree::Node &&)>& take) {
     CounterRaiser raiser(shell, has_history, subtree.choice().backup().zxid, take);
     // The plan also needs the ephemeral nodes, by which it recognizes Consul's records.

@@ -6,17 +6,24 @@
 #include "client/program/shell/output/progress.h"
 #include "client/program/shell/trees/directory_tree.h"
 #include "client/program/shell/trees/endpoint.h"
-#include "client/program/shell/trees/isolation_exposure.h"
-#include "client/program/shell/trees/json_tree.h"
+#include "client/program/shell/trees/export.h"
+#include "client/program/shell/trees/guards.h"
 #include "client/program/shell/trees/path_list.h"
 #include "client/program/tree/apply.h"
+#include "client/program/tree/sequence_numbers.h"
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
 
 namespace paddock::client::shell {
 namespace {
 
-constexpr FlagSpec kAclFlag{"-a", "", "also copy the ACLs"};
+constexpr FlagSpec kAclFlag{"-a", "",
+                            "also replace the ACLs of existing nodes, and export the open ACLs too"};
+constexpr FlagSpec kNoAclsFlag{"--no-acls", "", "create nodes that are open to everyone, and export no ACLs"};
+constexpr FlagSpec kCopyReadersFlag{"--add-readers", "",
+                                    "also write protected data where more clients or users can read it"};
+constexpr FlagSpec kAllowChangesFlag{"--allow-changes", "",
+                                     "succeed even if a source without a change history changes meanwhile"};
 constexpr FlagSpec kCopyHeldFlag{"--include-held", "",
                                  "also write Consul's held keys and sessions; this can break locks"};
 constexpr std::string_view kOverlap = "one of the two paths is inside the other";
@@ -24,6 +31,12 @@ constexpr std::string_view kOverlap = "one of the two paths is inside the other"
 bool is_node(const Place& place) {
   return place.kind == Place::Kind::here || place.kind == Place::Kind::elsewhere;
 }
+
+struct CopyOptions {
+  bool is_recursive = true;
+  bool is_public = false;  // Export::is_public
+  bool allows_changes = false;
+};
 
 // A copy below its source would never end, and a mirror would delete what it reads. This goes by names only.
 bool overlap(const Place& from, const Place& to) {
@@ -59,18 +72,6 @@ std::string intended_location(const std::string& typed, bool is_at_root) {
   return is_local ? "dir:" + typed : "";
 }
 
-bool is_world_readable(const std::string& name) {
-  using std::filesystem::perms;
-  std::error_code err;
-  std::filesystem::path path = std::filesystem::canonical(name, err);
-  if (!err && std::filesystem::is_other(path, err)) return false;  // a FIFO or a device keeps nothing
-  for (perms needed = perms::others_read; !err; needed = perms::others_exec, path = path.parent_path()) {
-    if ((std::filesystem::status(path, err).permissions() & needed) == perms::none) break;
-    if (!path.has_relative_path()) return true;
-  }
-  return false;
-}
-
 bool holds_export(const Place& place) {
   if (place.kind == Place::Kind::directory) return holds_nodes(place.path);
   std::error_code err;
@@ -89,33 +90,6 @@ bool confirm_destination(Shell& shell, const std::string& typed, const Place& to
   return shell.read_line("Copy to that znode? Type yes: ", answer) && answer == "yes";
 }
 
-// An export skips nothing.
-tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& to, bool acls,
-                         IsolationExposure& exposure, auto&& sink) {
-  tree::Tally masked;
-  bool has_secrets = false;
-  tree::Error error = source([&](tree::Node&& node) {
-    const bool is_written = node.state != tree::State::omitted;
-    if (is_written && tree::adds_readers(node.acl, tree::open_acl())) has_secrets = true;
-    if (!acls && to.kind == Place::Kind::json) node.acl.clear();
-    if (acls && is_written && tree::has_masked_digest(node.acl)) masked.add(tree::path_in("/", node.path));
-    return reported(sink.put(node));
-  });
-  if (!error) error = reported(sink.finish());
-  if (!error && masked.count > 0) {
-    shell.complain("Warning: -a cannot load the masked digests of " + masked.text() +
-                   ". Export with a login that has ADMIN there (--digest)");
-  }
-  tree::Report report = sink.counts();
-  if (report.created + report.changed > 0 && is_world_readable(to.path) &&
-      (has_secrets || exposure.has_protected_nodes())) {
-    shell.complain("Warning: all users of this machine can read data that ACLs protect in " + to.path +
-                   ". Use chmod go-rwx, and export with umask 077");
-  }
-  report.error = std::move(error);
-  return report;
-}
-
 // Names each skip, and the ways out. It then adds the `unread` paths, which the source has already named.
 ExitCode show_copy_skips(Shell& shell, std::vector<tree::Skip>& skips, const std::vector<std::string>& unread,
                          const tree::Policy& policy) {
@@ -123,7 +97,15 @@ ExitCode show_copy_skips(Shell& shell, std::vector<tree::Skip>& skips, const std
   show_skips(shell, skips);
   const auto has = [&](Why reason) { return std::ranges::count(skips, reason, &tree::Skip::reason) > 0; };
   if (has(Why::masked))
-    shell.complain("To copy masked ACLs, read the source with a login that has ADMIN. Or omit -a");
+    shell.complain(fmt::format("To copy masked ACLs, read the source with a login that has ADMIN. Or {}",
+                               policy.replaces_acls ? "omit -a" : "open the new nodes with --no-acls"));
+  if (std::ranges::any_of(skips, &tree::Skip::protects_data)) {
+    shell.complain(
+        fmt::format("At the source, these nodes are protected by their ACLs, or with isolation by that of "
+                    "their top-level "
+                    "node. Restrict the destination with setAcl, or allow more readers with --add-readers{}",
+                    policy.overwrites ? "" : ". If the copy's root exists by now, add --overwrite"));
+  }
   if (has(Why::held) || has(Why::sessions))
     shell.complain("--include-held also writes Consul's keys and sessions, and can break locks");
   if (has(Why::occupied) || has(Why::undeletable) || has(Why::changed))
@@ -141,7 +123,33 @@ ExitCode show_copy_skips(Shell& shell, std::vector<tree::Skip>& skips, const std
   return shell.fail(code, fmt::format("The copy is incomplete: {} skipped", shortfall.nodes));
 }
 
-ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, tree::Policy policy) {
+bool has_open_parent(Endpoint& source) {
+  if (!source.is_on_server()) return false;
+  const std::string root = source.seat().whole_path();
+  return root == "/" || source.acl_at(std::string(parent_path(root))).value == tree::open_acl();
+}
+
+void show_copy_warnings(Shell& shell, const tree::Report& report, const tree::Policy& policy) {
+  if (report.exposed.count > 0) {
+    shell.complain("Warning: protected data is now readable by others in " + report.exposed.text() +
+                   (policy.may_add_readers ? "" : ". -a has replaced the ACLs"));
+  }
+  if (report.inherited.count > 0) {
+    shell.complain("Warning: the source has no ACL for " + report.inherited.text() +
+                   ", so the parent's ACL was used. Check it with getAcl");
+  }
+  for (const tree::Counter& counter : report.short_counters) {
+    shell.complain(
+        fmt::format("Warning: new sequential nodes of {} may sort before the copied ones, because its "
+                    "counter could not be "
+                    "raised to {}. `paddock import` keeps it",
+                    counter.path, counter.next));
+  }
+}
+
+ExitCode copy(Shell& shell, const Place& from, const Place& to, const CopyOptions& copying,
+              tree::Policy policy) {
+  const bool recursive = copying.is_recursive;
   Endpoint source_end(shell, from);
   Endpoint destination(shell, to);
   if (const ExitCode code = source_end.open(); code != ExitCode::ok) return code;
@@ -150,7 +158,8 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
   if (recursive && is_node(from) && is_node(to) && other_servers &&
       overlap(source_end.seat(), destination.seat()))
     return shell.wrong_usage(kOverlap);
-  SourceOptions options{.recursive = recursive, .acls = policy.acls, .prefers_acls = true};
+  SourceOptions options{
+      .recursive = recursive, .acls = policy.acls, .prefers_acls = true, .exact_acls = policy.replaces_acls};
   options.rules.for_server = is_node(to);
   // An export fails instead, because it would later load as a whole one.
   std::vector<std::string> unread;
@@ -168,10 +177,10 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
         "{0} is empty, so mirror would delete every node below {1}. To do that, create the file {0}/.null",
         from.path, to.path);
   }
-  IsolationExposure exposure(source_end, destination);
+  policy.is_source_whole = [&] { return copying.allows_changes || !source_end.has_changed(); };
+  Guards guards(shell, source_end, destination);
   PathList without_acl;
-  bool has_sequential = false;
-  int64_t lost_children = 0;  // that the source has had, and that the copy does not create
+  tree::SequenceNumbers numbers;
   const tree::Source source = [&](const tree::Take& take) {
     Progress progress("copied", 0);
     return source_end.source(options)([&](tree::Node&& node) {
@@ -179,11 +188,10 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
       if (!policy.deletion_refusal.empty() && holds_export(to)) return tree::failure(policy.deletion_refusal);
       if (node.state != tree::State::omitted) {
         progress.add(1);
-        exposure.add(node);
-        if (policy.acls && node.acl.empty())
+        numbers.add(node);
+        if (is_node(to)) node.guard = guards.add(node);
+        if (policy.replaces_acls && node.acl.empty())
           without_acl.add(is_node(to) ? tree::path_in(to.path, node.path) : node.path);
-        has_sequential = has_sequential || has_sequence_suffix(node.path);
-        if (node.has_stat) lost_children += node.counter - (node.path.empty() ? 0 : 1);
       }
       return take(std::move(node));
     });
@@ -193,38 +201,39 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     TreeSession session(destination.seat().zk);
     policy.root = to.path;
     policy.chroot = destination.seat().chroot;
+    policy.gate = [&](const std::string& top) { return guards.destination_gate(top); };
     report = tree::copy_tree(session, source, policy);
-  } else if (to.kind == Place::Kind::json) {
-    report = export_tree(shell, source, to, policy.acls, exposure, JsonSink(shell, to.path));
   } else {
-    report = export_tree(
-        shell, source, to, policy.acls, exposure,
-        DirectorySink(shell, to.path, {policy.overwrites, policy.deletes, policy.acls, recursive}));
+    const bool is_parent_open = policy.acls && !policy.replaces_acls && has_open_parent(source_end);
+    report = export_tree(shell, source, guards, policy, {to, recursive, copying.is_public, is_parent_open});
   }
   // The new nodes among them have a warning of their own.
   if (without_acl.count() > report.inherited.count) {
     shell.complain("Warning: the source records no ACL for " + without_acl.text() +
                    ". Existing nodes keep theirs. To record the ACLs, export with -a");
   }
-  if (report.exposed.count > 0) {
-    shell.complain("Warning: protected data is now readable by others in " + report.exposed.text() +
-                   (policy.acls ? ". -a has replaced the ACLs" : ". To copy the ACLs too, use -a"));
-  }
-  if (is_node(to) && report.created + report.changed + report.acls > 0) {
-    if (const std::string warning = exposure.warning(); !warning.empty()) shell.complain(warning);
-  }
-  if (report.inherited.count > 0) {
-    shell.complain("Warning: the source has no ACL for " + report.inherited.text() +
-                   ", so the parent's ACL was used. Check it with getAcl");
-  }
-  const ExitCode code = show_copy_skips(shell, report.skips, unread, policy);
+  show_copy_warnings(shell, report, policy);
+  ExitCode code = show_copy_skips(shell, report.skips, unread, policy);
   if (report.closed.count > 0)
     shell.complain("A temporary ACL remains on " + report.closed.text() + ". mirror -a replaces it");
-  if (report.error) return report_error(shell, report.error);
+  if (report.error) {
+    const ExitCode failed = report_error(shell, report.error);
+    if (report.error->err == ErrorCode::invalid_acl)
+      shell.complain("To leave out the source's ACLs and open the new nodes, use --no-acls");
+    return failed;
+  }
+  if (!policy.is_source_whole()) {
+    const ExitCode failed = shell.fail(
+        ExitCode::refused,
+        fmt::format("The copy may lack nodes{}. To accept that, use --allow-changes",
+                    policy.deletes && to.kind != Place::Kind::json ? ", so nothing was deleted" : ""));
+    if (code == ExitCode::ok) code = failed;
+  }
   const std::string summary = fmt::format("{} created, {} changed, {} unchanged, {} deleted", report.created,
                                           report.changed, report.unchanged, report.deleted);
   if (code == ExitCode::not_permitted) return shell.fail(code, "The copy is incomplete: " + summary);
-  if (recursive && (has_sequential || lost_children > 0)) {
+  numbers.finish();
+  if (recursive && numbers.loses_numbers()) {
     shell.complain(
         "Sequence counters and versions are not copied, so sequential nodes may get used numbers again. "
         "`paddock import` keeps them");
@@ -255,14 +264,20 @@ ExitCode copy_command(Shell& shell, const Arguments& arguments, bool recursive, 
     return shell.wrong_usage(
         "backup:DIR can only be read. 'paddock backup DIR' takes a backup. For a node of that name, write "
         "its absolute path");
+  if (arguments.has(kAclFlag.name) && arguments.has(kNoAclsFlag.name))
+    return shell.wrong_usage("-a and --no-acls exclude each other");
   const bool same_node = !recursive && from->path != to->path;
   if (overlap(*from, *to) && !same_node) return shell.wrong_usage(kOverlap);
   if (!confirm_destination(shell, arguments.at(1), *to))
     return shell.fail(ExitCode::refused, "Nothing was changed");
   if (to->kind == Place::Kind::json && to->path != "-" && names_standard_output(to->path)) to->path = "-";
-  policy.acls = arguments.has(kAclFlag.name);
+  policy.acls = !arguments.has(kNoAclsFlag.name);
+  policy.replaces_acls = arguments.has(kAclFlag.name);
+  const CopyOptions options{recursive, arguments.has(kCopyReadersFlag.name),
+                            arguments.has(kAllowChangesFlag.name)};
+  policy.may_add_readers = options.is_public || !policy.acls;
   policy.includes_held = arguments.has(kCopyHeldFlag.name);
-  return copy(shell, *from, *to, recursive, std::move(policy));
+  return copy(shell, *from, *to, options, std::move(policy));
 }
 
 ExitCode cp(Shell& shell, const Arguments& arguments) {
@@ -282,9 +297,12 @@ Family copying_commands() {
                .name = "cp",
                .parameters = "FROM TO",
                .summary = "copy a node or a subtree between PATH, zk://HOST:PORT/PATH, json:FILE and dir:DIR",
-               .flags = {{"-r", "", "copy the whole subtree, without its sequence counters (see import)"},
+               .flags = {{"-r", "", "copy the whole subtree, without its versions (see import)"},
                          {"--overwrite", "", "replace the data of existing nodes"},
                          kAclFlag,
+                         kNoAclsFlag,
+                         kCopyReadersFlag,
+                         kAllowChangesFlag,
                          kCopyHeldFlag},
                .examples = {"cp /a /b", "cp -r /app json:app.json", "cp -r json:- /app",
                             "cp -r dir:conf zk://10.0.0.1:2181/conf",
@@ -303,7 +321,12 @@ Family copying_commands() {
                .name = "mirror",
                .parameters = "FROM TO",
                .summary = "make TO equal to the subtree FROM by creating, changing and deleting nodes",
-               .flags = {{"--keep", "", "do not delete nodes that FROM lacks"}, kAclFlag, kCopyHeldFlag},
+               .flags = {{"--keep", "", "do not delete nodes that FROM lacks"},
+                         kAclFlag,
+                         kNoAclsFlag,
+                         kCopyReadersFlag,
+                         kAllowChangesFlag,
+                         kCopyHeldFlag},
                .examples = {"mirror /app zk://10.0.0.1:2181/app", "mirror /app dir:backup",
                             "mirror json:app.json /app"},
                .least = 2,

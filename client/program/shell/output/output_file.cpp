@@ -73,9 +73,13 @@ Result<std::filesystem::path> final_name(const std::string& name) {
 
 // Only root can keep another user as the owner. If the group cannot be kept either, the new group gets no
 // more than the others had. A file system without owners or modes may refuse all of this.
-void copy_permissions(const std::filesystem::path& from, const struct stat& old, int file) {
+void copy_permissions(const std::filesystem::path& from, const struct stat& old, int file, bool is_secret) {
   const bool keeps_group =
       ::fchown(file, old.st_uid, old.st_gid) == 0 || ::fchown(file, static_cast<uid_t>(-1), old.st_gid) == 0;
+  if (is_secret && (old.st_mode & S_IROTH) != 0) {
+    std::ignore = ::fchmod(file, old.st_mode & S_IRWXU);
+    return;
+  }
   std::string acl(XATTR_SIZE_MAX, '\0');
   const ssize_t size = ::lgetxattr(from.c_str(), kPosixAclAttribute, acl.data(), acl.size());
   ::fremovexattr(file, kPosixAclAttribute);  // the directory's default ACL
@@ -85,6 +89,18 @@ void copy_permissions(const std::filesystem::path& from, const struct stat& old,
   mode_t mode = old.st_mode & ACCESSPERMS;
   if (!keeps_access) mode &= S_IRWXU | S_IRWXO | (mode & S_IRWXO) << 3;
   std::ignore = ::fchmod(file, mode);
+}
+
+bool is_world_readable(const std::string& name) {
+  using std::filesystem::perms;
+  std::error_code err;
+  std::filesystem::path path = std::filesystem::canonical(name, err);
+  if (!err && std::filesystem::is_other(path, err)) return false;  // a FIFO or a device keeps nothing
+  for (perms needed = perms::others_read; !err; needed = perms::others_exec, path = path.parent_path()) {
+    if ((std::filesystem::status(path, err).permissions() & needed) == perms::none) break;
+    if (!path.has_relative_path()) return true;
+  }
+  return false;
 }
 
 bool names_standard_output(const std::string& name) {
@@ -113,13 +129,26 @@ bool OutputFile::owns_temporary() const {
 }
 
 // A leftover of a killed run is not reused, because somebody may have opened it.
-int OutputFile::create_temporary(const struct stat* old) {
+int OutputFile::create_temporary() {
+  const auto create = [this](mode_t mode) {
+    owned_files::remove(temporary_);
+    return owned_files::open(temporary_, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+  };
   temporary_ = target_.string() + ".part";
-  owned_files::remove(temporary_);
-  const int file = owned_files::open(temporary_, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-                                     old != nullptr ? S_IRUSR | S_IWUSR : DEFFILEMODE);
-  if (file >= 0 && old != nullptr) copy_permissions(target_, *old, file);
-  return file;
+  if (!old_) {
+    // Only a new file shows what the umask, or the directory's default ACL, allows.
+    const int sample = create(DEFFILEMODE);
+    if (sample < 0) return sample;
+    struct stat about {};
+    new_mode_ = ::fstat(sample, &about) == 0 ? about.st_mode & ACCESSPERMS : S_IRUSR | S_IWUSR;
+    ::close(sample);
+  }
+  return create(S_IRUSR | S_IWUSR);
+}
+
+void OutputFile::set_permissions() {
+  if (old_) return copy_permissions(target_, *old_, ::fileno(stream_), is_secret_);
+  if (!is_secret_) std::ignore = ::fchmod(::fileno(stream_), new_mode_);
 }
 
 Status OutputFile::open() {
@@ -129,9 +158,9 @@ Status OutputFile::open() {
   struct stat old {};
   const bool exists = ::lstat(target_.c_str(), &old) == 0;
   if (!exists && errno != ENOENT) return system_fault();
-  const int file = !exists || S_ISREG(old.st_mode)
-                       ? create_temporary(exists ? &old : nullptr)
-                       : owned_files::open(target_, O_WRONLY | O_APPEND | O_NOCTTY | O_CLOEXEC);
+  if (exists && S_ISREG(old.st_mode)) old_ = old;
+  const int file = !exists || old_ ? create_temporary()
+                                   : owned_files::open(target_, O_WRONLY | O_APPEND | O_NOCTTY | O_CLOEXEC);
   if (file < 0) return system_fault();
   stream_ = ::fdopen(file, "w");
   if (stream_ != nullptr) return ok_status();
@@ -151,6 +180,7 @@ Status OutputFile::write(std::string_view bytes) {
 Status OutputFile::commit() {
   if (std::fflush(stream_) != 0) return system_fault();
   if (!temporary_.empty()) {
+    set_permissions();
     if (!durable_files::sync(::fileno(stream_))) return system_fault();
     if (!owns_temporary())
       return make_fault("{}: another export to this file has started. Run only one at a time", name_);

@@ -4,6 +4,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <fstream>
 
 #include "client/program/shell/input/file_bytes.h"
@@ -30,6 +31,10 @@ bool is_export_with_acls(const fs::path& directory) {
          (holds_root(directory) || std::ifstream(file).peek() == '[');
 }
 
+std::string path_piece_of(const std::string& file_name) {
+  return (file_name.starts_with("%+") ? "" : "/") + node_name_of(file_name);
+}
+
 }  // namespace
 
 Status DirectoryAcls::load() {
@@ -40,8 +45,7 @@ Status DirectoryAcls::load() {
   for (fs::path at =
            fs::weakly_canonical(fs::absolute(directory_, error) / "", error).append("").parent_path();
        at.has_filename() && !at.filename().string().starts_with('.');) {
-    const std::string name = at.filename().string();
-    path.insert(0, (name.starts_with("%+") ? "" : "/") + node_name_of(name));
+    path.insert(0, path_piece_of(at.filename().string()));
     if (!is_export_with_acls(at = at.parent_path())) continue;
     file_ = outer.emplace_back(at / kName);
     prefix_ = path;
@@ -62,6 +66,22 @@ Status DirectoryAcls::load() {
       (outer.size() > 1 ? outer : inner_files_).front().string(), file_.parent_path().string(), kName);
 }
 
+Status DirectoryAcls::load_with_parts() {
+  Status loaded = load();
+  if (std::error_code error; loaded || fs::symlink_status(file_, error).type() != fs::file_type::not_found)
+    return loaded;
+  for (const fs::path& inner : inner_files_) {
+    const fs::path directory = inner.parent_path();
+    if (!is_export_with_acls(directory)) continue;
+    DirectoryAcls part(directory);
+    if (loaded = part.load(); !loaded) return loaded;
+    std::string top;
+    for (const fs::path& name : directory.lexically_relative(directory_)) top += path_piece_of(name.string());
+    for (const auto& [path, number] : part.numbers_) put(top + path, part.listed(path), part.guard_of(path));
+  }
+  return ok_status();
+}
+
 Status DirectoryAcls::read() {
   std::error_code error;
   if (std::filesystem::symlink_status(file_, error).type() == std::filesystem::file_type::not_found)
@@ -75,7 +95,13 @@ Status DirectoryAcls::read() {
   if (mark.starts_with(kAclFormatPrefix) && mark != kAclFormatMark)
     return make_fault("{} has a newer format. Use the release of paddock that wrote it", file_.string());
   format_ = mark == kAclFormatMark ? kFormat : 1;
+  nodes->sort();
   nodes->drain([this](tree::Node&& node) {
+    if (!node.guard.empty() && is_at_or_below(prefix_, node.path)) {
+      guards_[""] = node.guard;
+    } else if (!node.guard.empty() && is_at_or_below(node.path, prefix_)) {
+      guards_[node.path.substr(prefix_.size())] = node.guard;
+    }
     if (is_at_or_below(node.path, prefix_)) {
       numbers_.emplace(node.path.substr(prefix_.size()), distinct_.number_of(node.acl));
     } else if (is_at_or_below(prefix_, node.path) && node.acl != tree::open_acl()) {
@@ -87,31 +113,38 @@ Status DirectoryAcls::read() {
 }
 
 // Exports of other parts may run at the same time, so this reads the file again under a lock.
-Status DirectoryAcls::save_part() const {
+Status DirectoryAcls::save_part(bool is_public) const {
   const int lock = ::open(file_.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   ::flock(lock, LOCK_EX);  // a file system without locks is no reason to fail
   DirectoryAcls whole(file_.parent_path());
   Status saved = whole.read();
   whole.keep_only([this](const std::string& path) { return !is_at_or_below(path, prefix_); });
-  for (const auto& [path, number] : numbers_) whole.put(prefix_ + path, listed(path));
-  if (saved) saved = whole.save();
+  for (const auto& [path, number] : numbers_) whole.put(prefix_ + path, listed(path), guard_of(path));
+  if (saved) saved = whole.save(is_public);
   ::close(lock);
   return saved;
 }
 
-Status DirectoryAcls::save() const {
-  if (!prefix_.empty()) return save_part();
+Status DirectoryAcls::save(bool is_public) const {
+  if (!prefix_.empty()) return save_part(is_public);
   const auto entry = [this](const std::string& path) {
     Json object;
     put_text(object, "path", path);
     if (path.empty()) object["data"] = kAclFormatMark;
     if (const auto& acl = listed(path); !acl.empty()) object["acl"] = acl_json(acl);
+    if (const auto& guard = guard_of(path); !guard.empty()) object["guard"] = acl_json(guard);
     return json::write(object);
   };
   OutputFile output(file_);
+  const auto is_secret = [](const std::vector<OwnedAcl>& acl) {
+    return tree::is_protected(acl) || tree::has_password_hash(acl);
+  };
+  if (!is_public && (!guards_.empty() || std::ranges::any_of(distinct_.acls(), is_secret)))
+    output.keep_secret();
   Status written = output.write("[\n" + entry(""));
   for (const auto& [path, number] : numbers_) {
-    if (written && !path.empty() && number != 0) written = output.write(",\n" + entry(path));
+    if (written && !path.empty() && (number != 0 || guards_.contains(path)))
+      written = output.write(",\n" + entry(path));
   }
   if (written) written = output.write("\n]\n");
   if (written) written = output.commit();
@@ -128,6 +161,12 @@ const std::vector<OwnedAcl>& DirectoryAcls::of(const std::string& path) const {
   return format_ == 1 && !numbers_.contains(path) ? tree::open_acl() : listed(path);
 }
 
+const std::vector<OwnedAcl>& DirectoryAcls::guard_of(const std::string& path) const {
+  static const std::vector<OwnedAcl> none;
+  const auto found = guards_.find(path);
+  return found == guards_.end() ? none : found->second;
+}
+
 bool DirectoryAcls::is_open_by_omission(const std::string& path) const {
   if (format_ != 1 || numbers_.contains(path)) return false;
   for (std::string above = path; !above.empty();) {
@@ -137,15 +176,22 @@ bool DirectoryAcls::is_open_by_omission(const std::string& path) const {
   return is_below_protected_;
 }
 
-void DirectoryAcls::put(const std::string& path, const std::vector<OwnedAcl>& acl) {
-  if (listed(path) == acl) return;
+void DirectoryAcls::put(const std::string& path, const std::vector<OwnedAcl>& acl,
+                        const std::vector<OwnedAcl>& guard) {
+  if (listed(path) == acl && guard_of(path) == guard) return;
   numbers_[path] = distinct_.number_of(acl);
+  if (guard.empty()) {
+    guards_.erase(path);
+  } else {
+    guards_[path] = guard;
+  }
   is_modified_ = true;
 }
 
 void DirectoryAcls::keep_only(const std::function<bool(const std::string&)>& is_kept) {
   if (std::erase_if(numbers_, [&](const auto& entry) { return !is_kept(entry.first); }) > 0)
     is_modified_ = true;
+  std::erase_if(guards_, [this](const auto& entry) { return !numbers_.contains(entry.first); });
 }
 
 }  // namespace paddock::client::shell

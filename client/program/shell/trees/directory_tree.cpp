@@ -22,6 +22,7 @@ namespace {
 
 constexpr const char* kData = ".data";
 constexpr const char* kNull = ".null";
+constexpr const char* kMixed = ".paddock-mixed";
 // Behind a piece of a name that goes on. No name holds it, for a '%' is written otherwise.
 constexpr std::string_view kGoesOn = "%+";
 constexpr size_t kLongestPiece = 250;  // usual file systems take 255
@@ -32,7 +33,12 @@ bool goes_on(const fs::path& file) {
 }
 
 bool is_export_file(std::string_view name) {
-  return name == kData || name == kNull || name == DirectoryAcls::kName;
+  return name == kData || name == kNull || name == kMixed || name == DirectoryAcls::kName;
+}
+
+bool has_mode_bits(const fs::path& file, mode_t bits) {
+  struct stat about {};
+  return ::stat(file.c_str(), &about) == 0 && (about.st_mode & bits) != 0;
 }
 
 bool write_and_close(std::FILE* output, std::string_view bytes) {
@@ -42,10 +48,12 @@ bool write_and_close(std::FILE* output, std::string_view bytes) {
 }
 
 // A file with further hard links is replaced, because those may belong to older generations of the export.
-bool write_bytes(const fs::path& file, std::string_view bytes) {
+// So is one that becomes private, because somebody may have it open.
+bool write_bytes(const fs::path& file, std::string_view bytes, bool is_private) {
   struct stat old {};
-  if (::stat(file.c_str(), &old) != 0 || !S_ISREG(old.st_mode) || old.st_nlink < 2)
-    return write_and_close(owned_files::create_stream(file), bytes);
+  if (::stat(file.c_str(), &old) != 0 || !S_ISREG(old.st_mode) ||
+      (old.st_nlink < 2 && !(is_private && (old.st_mode & S_IROTH) != 0)))
+    return write_and_close(owned_files::create_stream(file, is_private ? 0600 : DEFFILEMODE), bytes);
   // This follows symbolic links, and is refused, as a write in place would be.
   const int probe = owned_files::open(file, O_WRONLY | O_CLOEXEC);
   if (probe < 0) return false;
@@ -57,7 +65,7 @@ bool write_bytes(const fs::path& file, std::string_view bytes) {
   owned_files::remove(temporary);
   const int output = err ? -1 : owned_files::open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (output < 0) return false;
-  copy_permissions(target, old, output);
+  copy_permissions(target, old, output, is_private);
   return write_and_close(::fdopen(output, "w"), bytes) && owned_files::rename(temporary, target) == 0;
 }
 
@@ -147,7 +155,9 @@ tree::Error DirectorySource::operator()(const tree::Take& take) {
   Status usable = IncompleteMark::check(folder_);
   if (usable) usable = IncompleteMark::check_above(folder_);
   if (usable && (acl_ || prefers_acl_)) {
-    const Status loaded = acls_.load();
+    const Status loaded = acls_.load_with_parts();
+    if (acl_ && prefers_acl_ && !loaded)
+      return tree::failure(loaded.fault().message + "\nTo copy without the ACLs, use --no-acls");
     if (acl_) usable = loaded;
   }
   if (!usable) return tree::failure(usable.fault().message);
@@ -178,6 +188,7 @@ tree::Error DirectorySource::read_node(const fs::path& file, const std::string& 
   if (!node) return tree::failure(node.fault().message);
   node->path = path;
   node->acl = acls_.of(path);
+  node->guard = acls_.guard_of(path);
   if (acl_ && acls_.is_open_by_omission(path)) open_by_omission_.add(path);
   if (tree::Error error = take(std::move(*node)); error || !folder) return error;
   return read_children(file, path + '/', take);
@@ -209,19 +220,20 @@ tree::Error DirectorySource::read_children(const fs::path& folder, const std::st
   return {};
 }
 
-bool DirectorySink::make_folder(const fs::path& file) {
+bool DirectorySink::make_folder(const fs::path& file, mode_t mode) {
   std::error_code err;
   if (fs::is_directory(file, err)) return true;
   // The parent usually exists, and make_directories() would resolve every ancestor.
   if (!fs::exists(file, err))
-    return owned_files::mkdir(file, 0777) == 0 || owned_files::make_directories(file) == 0;
+    return owned_files::mkdir(file, mode) == 0 || owned_files::make_directories(file) == 0;
+  if (!has_mode_bits(file, S_IRGRP | S_IROTH)) mode = S_IRWXU;
   // A relative link would lead elsewhere from inside the new directory.
   if (const fs::path link = fs::read_symlink(file, err); !err) {
-    return owned_files::remove(file) == 0 && owned_files::mkdir(file, 0777) == 0 &&
+    return owned_files::remove(file) == 0 && owned_files::mkdir(file, mode) == 0 &&
            owned_files::symlink(".." / link, file / kData) == 0;
   }
   const fs::path aside = file.parent_path() / ".data.moved";
-  return owned_files::rename(file, aside) == 0 && owned_files::mkdir(file, 0777) == 0 &&
+  return owned_files::rename(file, aside) == 0 && owned_files::mkdir(file, mode) == 0 &&
          owned_files::rename(aside, file / kData) == 0;
 }
 
@@ -233,15 +245,15 @@ bool DirectorySink::make_way(const fs::path& file) {
   return make_way(above) && (fs::is_directory(above, err) || owned_files::mkdir(above, 0777) == 0);
 }
 
-bool DirectorySink::write_node(const fs::path& file, const tree::Node& node) {
+bool DirectorySink::write_node(const fs::path& file, const tree::Node& node, bool is_private) {
   std::error_code err;
   const bool root = node.path.empty();
   if (!node.data || root) {
     if (!node.data && fs::is_regular_file(file, err)) owned_files::remove(file);
-    if (!make_folder(file)) return false;
+    if (!make_folder(file, is_private ? S_IRWXU : ACCESSPERMS)) return false;
   }
-  if (!fs::is_directory(file, err)) return write_bytes(file, node.bytes());
-  return write_bytes(file / (node.data ? kData : kNull), node.bytes()) &&
+  if (!fs::is_directory(file, err)) return write_bytes(file, node.bytes(), is_private);
+  return write_bytes(file / (node.data ? kData : kNull), node.bytes(), is_private) &&
          (owned_files::remove(file / (node.data ? kNull : kData)) == 0 || errno == ENOENT);
 }
 
@@ -255,14 +267,31 @@ ExitCode DirectorySink::report(const Status& status) {
 }
 
 DirectorySink::~DirectorySink() {
-  if (mark_.is_set() && records_acls_) std::ignore = acls_.save();
+  if (mark_.is_set() && saves_acls_) std::ignore = acls_.save(options_.is_public);
 }
 
 ExitCode DirectorySink::mark() {
   if (mark_.is_set()) return ExitCode::ok;
   std::error_code err;
-  if (fs::is_regular_file(folder_, err) && !make_folder(folder_)) return fail(folder_);
-  return report(mark_.set());
+  if (fs::is_regular_file(folder_, err) && !make_folder(folder_, root_mode_)) return fail(folder_);
+  return report(mark_.set(root_mode_));
+}
+
+// Leaving out only the deletions would not do: the directory would look like an export to the next mirror.
+ExitCode DirectorySink::check_other_files(bool is_incomplete) {
+  std::error_code err;
+  const fs::path mixed = folder_ / kMixed;
+  const bool is_mixed = fs::exists(mixed, err);
+  const bool is_export =
+      is_incomplete || fs::is_regular_file(folder_ / kData, err) || fs::is_regular_file(folder_ / kNull, err);
+  if (!is_mixed && (is_export || !holds_nodes(folder_))) return ExitCode::ok;
+  if (!options_.delete_rest) return is_mixed || write_bytes(mixed, "", false) ? ExitCode::ok : fail(mixed);
+  return shell_.fail(ExitCode::refused,
+                     fmt::format("{} has files that no export wrote, so mirror changes nothing. Choose another "
+                                 "directory, or add --keep. To let mirror delete such files, {}",
+                                 folder_.string(),
+                                 is_mixed ? "delete " + mixed.string()
+                                          : "create the file " + (folder_ / kNull).string()));
 }
 
 ExitCode DirectorySink::begin() {
@@ -277,15 +306,17 @@ ExitCode DirectorySink::begin() {
   }
   if (!options_.overwrite && fs::exists(folder_, err) && !fs::is_empty(folder_, err))
     return shell_.fail(ExitCode::refused, fmt::format("{} already exists (--overwrite)", folder_.string()));
-  // Only mirror -a replaces every entry, and so can do without the old ones.
+  // Only a mirror replaces every entry, and so can do without the old ones. It needs -a to discard the top file.
   const Status loaded = acls_.load();
-  if (!loaded && !(options_.acl && options_.delete_rest && acls_.is_replaceable())) {
+  const bool may_replace = options_.delete_rest && (options_.acl || !fs::exists(acls_.file(), err));
+  if (!loaded && !(may_replace && acls_.is_replaceable())) {
     return shell_.fail(ExitCode::refused,
                        fmt::format("{}. To replace the ACLs, export to {} with mirror -a",
                                    loaded.fault().message, acls_.file().parent_path().string()));
   }
+  if (const ExitCode code = check_other_files(is_incomplete); code != ExitCode::ok) return code;
   outdated_ = acls_.inner_files();
-  records_acls_ = options_.acl || acls_.is_loaded();
+  saves_acls_ = saves_acls_ || options_.acl || acls_.is_loaded();
   return is_incomplete || !outdated_.empty() ? mark() : ExitCode::ok;
 }
 
@@ -295,7 +326,7 @@ void DirectorySink::record_acl(const tree::Node& node, bool is_new) {
   const std::vector<OwnedAcl>& old = acls_.listed(node.path);
   const bool knows_less = node.acl.empty() || (!options_.acl && tree::has_masked_digest(node.acl) &&
                                                !tree::adds_readers(node.acl, old));
-  if (is_new || old.empty() || !knows_less) acls_.put(node.path, node.acl);
+  if (is_new || old.empty() || !knows_less) acls_.put(node.path, node.acl, node.guard);
 }
 
 ExitCode DirectorySink::keep(const fs::path& file) {
@@ -337,8 +368,10 @@ Status DirectorySink::claim_target(const fs::path& file) {
                     (is_link ? file : first->second).string());
 }
 
-ExitCode DirectorySink::put(const tree::Node& node) {
+ExitCode DirectorySink::put(const tree::Node& node, bool is_protected) {
   const bool is_root = node.path.empty();
+  const bool is_private = is_protected && !options_.is_public;
+  if (is_root && is_private) root_mode_ = S_IRWXU;
   if (const ExitCode code = is_root ? begin() : ExitCode::ok; code != ExitCode::ok) return code;
   const fs::path file = file_of(folder_, node.path);
   if (node.state == tree::State::omitted) return keep(file);
@@ -360,10 +393,14 @@ ExitCode DirectorySink::put(const tree::Node& node) {
     same = before && before->data == node.data && (!is_root || fs::is_directory(file, err));
     if (!is_root && !IncompleteMark::check(file)) outdated_.push_back(file / IncompleteMark::kName);
   }
-  const bool writes = !same || (!node.data && !fs::exists(file / kNull, err));
+  const auto data_file = [&] { return fs::is_directory(file, err) ? file / kData : file; };
+  const bool writes = !same || (!node.data && !fs::exists(file / kNull, err)) ||
+                      (is_private && has_mode_bits(data_file(), S_IROTH));
   if (const ExitCode code = writes ? mark() : ExitCode::ok; code != ExitCode::ok) return code;
-  if (records_acls_) record_acl(node, is_new);
-  if ((!is_root && !make_way(file)) || (writes && !write_node(file, node))) return fail(file);
+  record_acl(node, is_new);
+  if ((!is_root && !make_way(file)) || (writes && !write_node(file, node, is_private))) return fail(file);
+  if (is_protected && writes && has_mode_bits(data_file(), S_IROTH) && is_world_readable(data_file()))
+    counts_.exposed.add(data_file());
   ++(is_new ? counts_.created : same ? counts_.unchanged : counts_.changed);
   put_.insert(file);
   return ExitCode::ok;
@@ -379,13 +416,13 @@ ExitCode DirectorySink::save_acls() {
   }
   if (!acls_.is_modified()) return ExitCode::ok;
   const ExitCode code = mark();
-  return code == ExitCode::ok ? report(acls_.save()) : code;
+  return code == ExitCode::ok ? report(acls_.save(options_.is_public)) : code;
 }
 
 ExitCode DirectorySink::finish() {
   if (put_.empty()) return ExitCode::ok;
-  ExitCode code = options_.delete_rest ? delete_rest() : ExitCode::ok;
-  if (code == ExitCode::ok && records_acls_) code = save_acls();
+  ExitCode code = options_.delete_rest && !keeps_rest_ ? delete_rest() : ExitCode::ok;
+  if (code == ExitCode::ok && saves_acls_) code = save_acls();
   if (code != ExitCode::ok) return code;
   for (const fs::path& inner : outdated_) {
     if (owned_files::remove(inner) != 0 && errno != ENOENT && errno != ENOTDIR) return fail(inner);

@@ -4,9 +4,12 @@
 //
 // A '%' of a name is written %25 and a '.' at its beginning %2E: so a node's file never begins with a dot,
 // and files that do (.git, .data) are no nodes. A name too long for a file goes on in folders that end in
-// "%+", which are no nodes either. ACLs are in a file of their own (directory_acls.h), where they are asked
-// for. A directory whose export has not finished is marked (incomplete_mark.h), and is no source.
+// "%+", which are no nodes either. ACLs are in a file of their own (directory_acls.h). A directory whose
+// export has not finished is marked (incomplete_mark.h), and is no source. One that had other files before its
+// first export gets the file ".paddock-mixed", and no mirror deletes in it.
 #pragma once
+
+#include <sys/stat.h>
 
 #include <filesystem>
 #include <map>
@@ -60,8 +63,9 @@ class DirectorySource {
 struct DirectorySinkOptions {
   bool overwrite = false;
   bool delete_rest = false;
-  bool acl = false;  // otherwise it only keeps an existing ".acl" up to date
+  bool acl = false;  // otherwise it only keeps an existing ".acl" up to date, until require_acls()
   bool is_recursive = true;
+  bool is_public = false;  // otherwise protected nodes get private files
 };
 
 class DirectorySink {
@@ -71,19 +75,24 @@ class DirectorySink {
   // After a failure, it saves the ACLs of the nodes that it has written, if it can.
   ~DirectorySink();
 
-  ExitCode put(const tree::Node& node);
+  ExitCode put(const tree::Node& node, bool is_protected);
+  // Makes it write ".acl", with the ACLs of all nodes so far and later.
+  void require_acls() { saves_acls_ = true; }
+  void keep_rest() { keeps_rest_ = true; }
   ExitCode finish();
+  // Report::exposed has the files in which all users can read protected data.
   const tree::Report& counts() const { return counts_; }
 
  private:
   ExitCode begin();
+  ExitCode check_other_files(bool is_incomplete);
   // Call it before each change.
   ExitCode mark();
   void record_acl(const tree::Node& node, bool is_new);
   ExitCode save_acls();
   // The folder of a node, made of its file if it has none yet.
-  bool make_folder(const std::filesystem::path& file);
-  bool write_node(const std::filesystem::path& file, const tree::Node& node);
+  bool make_folder(const std::filesystem::path& file, mode_t mode = ACCESSPERMS);
+  bool write_node(const std::filesystem::path& file, const tree::Node& node, bool is_private);
   // The folders that a long name goes on in.
   bool make_way(const std::filesystem::path& file);
   // These fail if `file` may also be that of another node: by its spelling, or through a symbolic link.
@@ -99,7 +108,9 @@ class DirectorySink {
   const DirectorySinkOptions options_;
   DirectoryAcls acls_;
   IncompleteMark mark_;
-  bool records_acls_ = false;
+  bool saves_acls_ = false;
+  bool keeps_rest_ = false;
+  mode_t root_mode_ = ACCESSPERMS;
   std::vector<std::filesystem::path> outdated_;  // the marks and ACLs of exports to subdirectories
   std::set<std::filesystem::path> listed_;  // "DIRECTORY/" and its entries, as the file system spells them
   std::map<std::filesystem::path, std::filesystem::path> targets_;  // with the first file that led to each

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "client/program/shell/backups/backup_subtree.h"
 #include "client/program/shell/ensemble/four_letter.h"
@@ -13,6 +14,8 @@
 #include "client/program/shell/trees/server_past.h"
 #include "client/program/shell/trees/zk_past.h"
 #include "client/program/tree/snapshot.h"
+#include "client/wire.h"
+#include "protocol/jute/codec.h"
 
 namespace paddock::client::shell {
 
@@ -55,9 +58,22 @@ Seat Endpoint::seat() {
   return {shell_.zk(), chroot_of(shell_), place_.path};
 }
 
-bool Endpoint::is_isolated() {
+std::optional<bool> Endpoint::is_isolated() {
+  if (std::exchange(has_asked_for_isolation_, true)) return is_isolated_;
   const MakeTransport& transport = elsewhere_ ? elsewhere_transport_ : shell_.options().connection.transport;
-  return isolation_of(seat().zk, transport, kWordTimeoutMs).is_on;
+  if (const auto report = isolation_of(seat().zk, transport, kWordTimeoutMs)) is_isolated_ = report->is_on;
+  return is_isolated_;
+}
+
+Outcome<std::vector<OwnedAcl>> Endpoint::acl_at(const std::string& whole_path) {
+  const auto reply = seat().zk.call<std::string>([whole_path](Client& client, Callback<std::string> done) {
+    client.raw(OpCode::get_acl, jute::encoded(jute::Text(whole_path)), std::move(done));
+  });
+  if (!reply) return {reply.err, {}};
+  const auto record = jute::decoded<GetAclResponse>(reply.value);
+  if (!record) return {ErrorCode::marshalling_error, {}};
+  // ClickHouse Keeper stores the open ACL as an empty list.
+  return {ErrorCode::ok, record->acl.empty() ? tree::open_acl() : wire::from_records(record->acl)};
 }
 
 tree::Source Endpoint::source(const SourceOptions& options) {
@@ -89,8 +105,9 @@ tree::Error Endpoint::read_server(const SourceOptions& options, const tree::Take
   if (!zxid) return tree::Failure{zxid.err, from.path};
   ServerPast past(from, zxid.value);
   PathList changed;
-  tree::PointReader point(session, past, {zxid.value, options.acls || options.prefers_acls, options.acls},
-                          [&](const std::string& path) { changed.add(path); });
+  tree::PointReader point(
+      session, past, {zxid.value, options.acls || options.prefers_acls, options.acls && options.exact_acls},
+      [&](const std::string& path) { changed.add(path); });
   const tree::Reader reader = [&](std::vector<tree::Visit>& batch) { return point.list(batch); };
   const tree::Take add = [&](tree::Node&& node) {
     if (!tree::is_part_of_tree(from.chroot, from.path, node) && node.path != from.path) {
@@ -111,7 +128,8 @@ tree::Error Endpoint::read_server(const SourceOptions& options, const tree::Take
     return take(std::move(node));
   });
   if (error || !exists) return error ? error : tree::Failure{ErrorCode::no_node, from.path};
-  if (options.recursive && !changed.empty()) {
+  has_changed_ = options.recursive && !changed.empty();
+  if (has_changed_) {
     shell_.complain("Warning: the source changed while it was read, at " + changed.text() +
                     ". The server's change history is missing or does not cover that, so nodes that were "
                     "moved may be missing or appear twice. Stop the writers, and run the command again");

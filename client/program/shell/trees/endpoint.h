@@ -17,6 +17,7 @@ struct SourceOptions {
   bool recursive = true;
   bool acls = false;          // the ACLs are required; a source may deliver them anyway
   bool prefers_acls = false;  // they are wanted if they can be read
+  bool exact_acls = true;     // with `acls`: also an ACL that is set during the read is that of its start
   JsonTreeRules rules = {};
   // Gets the subtrees that the source has named but could not read. Without it, the source fails at its end.
   std::vector<std::string>* unread = nullptr;
@@ -34,12 +35,20 @@ class Endpoint {
   ExitCode open();
   // Requires: the place is a node.
   Seat seat();
-  // Whether its server has paddock.isolation. Requires: the place is a node.
-  bool is_isolated();
+  bool is_on_server() const {
+    return place_.kind == Place::Kind::here || place_.kind == Place::Kind::elsewhere;
+  }
+  // Whether its server has paddock.isolation, if it reveals that. It asks once. Requires: the place is a
+  // node.
+  std::optional<bool> is_isolated();
+  // `whole_path` includes the chroot, and may lie above it. Requires: the place is a node.
+  Outcome<std::vector<OwnedAcl>> acl_at(const std::string& whole_path);
   // Makes source() derive sequence counters by this server's rule. Requires: the place is a node.
   ExitCode probe_counters();
   // The endpoint must outlive the source.
   tree::Source source(const SourceOptions& options);
+  // After source() has run: clients have changed the tree meanwhile, so nodes may be missing. It has warned.
+  bool has_changed() const { return has_changed_; }
 
  private:
   tree::Error read_server(const SourceOptions& options, const tree::Take& take);
@@ -51,6 +60,9 @@ class Endpoint {
   CounterRule counters_ = CounterRule::zookeeper;
   std::optional<Connection> elsewhere_;
   MakeTransport elsewhere_transport_;
+  bool has_asked_for_isolation_ = false;
+  std::optional<bool> is_isolated_;
+  bool has_changed_ = false;
 };
 
 }  // namespace paddock::client::shell

@@ -61,11 +61,11 @@ Status IncompleteMark::create_in(const std::filesystem::path& directory) {
   return ok_status();
 }
 
-Status IncompleteMark::create_with_directory() {
+Status IncompleteMark::create_with_directory(mode_t mode) {
   const std::filesystem::path parent = directory_.parent_path();
   const std::filesystem::path temporary = parent / (".paddock-" + make_guid());
   if ((!parent.empty() && owned_files::make_directories(parent) != 0) ||
-      owned_files::mkdir(temporary, ACCESSPERMS) != 0)
+      owned_files::mkdir(temporary, mode) != 0)
     return system_fault();
   Status created = create_in(temporary);
   if (created && owned_files::rename(temporary, directory_) != 0) {
@@ -76,10 +76,11 @@ Status IncompleteMark::create_with_directory() {
   return created;
 }
 
-Status IncompleteMark::set() {
+Status IncompleteMark::set(mode_t directory_mode) {
   if (is_set()) return ok_status();
   std::error_code error;
-  return std::filesystem::is_directory(directory_, error) ? create_in(directory_) : create_with_directory();
+  return std::filesystem::is_directory(directory_, error) ? create_in(directory_)
+                                                          : create_with_directory(directory_mode);
 }
 
 Status IncompleteMark::clear() {

@@ -9,6 +9,8 @@
 // Owner: one thread. Failure: the mark stays unless clear() succeeds.
 #pragma once
 
+#include <sys/types.h>
+
 #include <filesystem>
 #include <string_view>
 
@@ -31,14 +33,14 @@ class IncompleteMark {
   static Status check_above(const std::filesystem::path& directory);
 
   // Creates the directory if it is missing, and takes over the mark of an earlier export. May be repeated.
-  Status set();
+  Status set(mode_t directory_mode);
   bool is_set() const { return file_ >= 0; }
   // Does nothing without set().
   Status clear();
 
  private:
   Status create_in(const std::filesystem::path& directory);
-  Status create_with_directory();
+  Status create_with_directory(mode_t mode);
   Fault system_fault() const;
 
   const std::filesystem::path directory_;

@@ -11,6 +11,7 @@ Json tree_node_json(const tree::Node& node) {
   put_text(object, "path", node.path);
   put_data(object, node.bytes(), !node.data);
   if (!node.acl.empty()) object["acl"] = acl_json(node.acl);
+  if (!node.guard.empty()) object["guard"] = acl_json(node.guard);
   return object;
 }
 
@@ -24,7 +25,8 @@ tree::Source json_source(const std::string& file, const JsonTreeRules& rules) {
   };
 }
 
-JsonSink::JsonSink(Shell& shell, const std::string& file) : shell_(shell) {
+JsonSink::JsonSink(Shell& shell, const std::string& file, bool is_public)
+    : shell_(shell), name_(file), is_public_(is_public) {
   if (file != "-") file_.emplace(file);
 }
 
@@ -41,15 +43,20 @@ ExitCode JsonSink::write(const std::string& text) {
   return ExitCode::ok;
 }
 
-ExitCode JsonSink::put(const tree::Node& node) {
+ExitCode JsonSink::put(const tree::Node& node, bool is_protected) {
   if (node.state == tree::State::omitted) return ExitCode::ok;
+  has_protected_ = has_protected_ || is_protected;
+  if (file_ && !is_public_ && (is_protected || tree::has_password_hash(node.acl))) file_->keep_secret();
   return write((counts_.created++ == 0 ? "[\n" : ",\n") + json::write(tree_node_json(node)));
 }
 
 ExitCode JsonSink::finish() {
   if (counts_.created == 0) return ExitCode::ok;
-  const ExitCode code = write("\n]\n");
-  return code == ExitCode::ok && file_ ? report(file_->commit()) : code;
+  ExitCode code = write("\n]\n");
+  if (code == ExitCode::ok && file_) code = report(file_->commit());
+  if (code == ExitCode::ok && has_protected_ && is_world_readable(file_ ? name_ : "/proc/self/fd/1"))
+    counts_.exposed.add(file_ ? name_ : "the redirected output");
+  return code;
 }
 
 }  // namespace paddock::client::shell

@@ -7,6 +7,8 @@
 //   ]
 //
 // "path" is below the root of the tree; data that is no text stands in "base64"; only "acl" may be missing.
+// A node may also have "guard", an ACL that limits the readers of its subtree (guards.h). Releases up to 0.8.0
+// refuse a file with that field.
 #pragma once
 
 #include <optional>
@@ -28,9 +30,11 @@ tree::Source json_source(const std::string& file, const JsonTreeRules& rules = {
 // A regular file is replaced when all is written (output_file.h).
 class JsonSink {
  public:
-  JsonSink(Shell& shell, const std::string& file);
-  ExitCode put(const tree::Node& node);
+  // Unless `is_public`, a file with a protected node or a password hash becomes private.
+  JsonSink(Shell& shell, const std::string& file, bool is_public);
+  ExitCode put(const tree::Node& node, bool is_protected);
   ExitCode finish();
+  // Report::exposed has the file if all users can read protected data there.
   const tree::Report& counts() const { return counts_; }
 
  private:
@@ -38,6 +42,9 @@ class JsonSink {
   ExitCode report(const Status& status);
 
   Shell& shell_;
+  const std::string name_;
+  const bool is_public_;
+  bool has_protected_ = false;
   std::optional<OutputFile> file_;  // none: standard output
   tree::Report counts_;
 };

@@ -92,7 +92,7 @@ struct JsonField {
   std::string_view name;
   std::string_view encoded_name;
 };
-constexpr JsonField kNodeFields[] = {{"path", "pathBase64"}, {"data", "base64"}, {"acl", ""}};
+constexpr JsonField kNodeFields[] = {{"path", "pathBase64"}, {"data", "base64"}, {"acl", ""}, {"guard", ""}};
 constexpr JsonField kAclFields[] = {{"scheme", "schemeBase64"}, {"id", "idBase64"}, {"perms", ""}};
 
 std::string excerpt_of(std::string_view text) {
@@ -128,13 +128,13 @@ class JsonTreeBuilder final : public json::Handler {
 
   bool start_array() override {
     if (level_ == Level::outside) return enter(Level::list);
-    return level_ == Level::node && field_ == "acl" ? enter(Level::acl) : wrong_type();
+    return level_ == Level::node && is_list_field() ? enter(Level::acl) : wrong_type();
   }
   bool end_array() override { return enter(level_ == Level::acl ? Level::node : Level::outside); }
 
   bool start_object() override {
     if (level_ == Level::acl) {
-      node_.acl.emplace_back();
+      entries().emplace_back();
       acl_fields_.clear();
       return enter(Level::acl_entry);
     }
@@ -148,7 +148,8 @@ class JsonTreeBuilder final : public json::Handler {
 
   bool key(std::string& name) override {
     const bool in_node = level_ == Level::node;
-    const auto fields = in_node ? std::span(kNodeFields) : std::span(kAclFields);
+    const auto fields =
+        in_node ? std::span<const JsonField>(kNodeFields) : std::span<const JsonField>(kAclFields);
     const auto found = std::find_if(fields.begin(), fields.end(), [&](const JsonField& field) {
       return !name.empty() && (name == field.name || name == field.encoded_name);
     });
@@ -162,11 +163,12 @@ class JsonTreeBuilder final : public json::Handler {
     Fields& seen = in_node ? node_fields_ : acl_fields_;
     if (has(seen, field_)) return fail(fmt::format(R"("{}" gives the {} a second time)", key_, field_));
     seen.push_back(field_);
+    if (in_node) node_field_ = field_;
     return true;
   }
 
   bool string(std::string& text) override {
-    if ((level_ != Level::node && level_ != Level::acl_entry) || field_ == "acl") return wrong_type();
+    if ((level_ != Level::node && level_ != Level::acl_entry) || is_list_field()) return wrong_type();
     input_.value_ended();
     std::optional<std::string> bytes = key_ == field_ ? std::optional(text) : from_base64(text);
     if (!bytes) return fail(fmt::format(R"("{}" is not valid base64)", key_));
@@ -175,7 +177,7 @@ class JsonTreeBuilder final : public json::Handler {
     if (level_ == Level::node) {
       (field_ == "path" ? node_.path : node_.data.emplace()) = std::move(*bytes);
     } else {
-      (field_ == "scheme" ? node_.acl.back().scheme : node_.acl.back().id) = std::move(*bytes);
+      (field_ == "scheme" ? entries().back().scheme : entries().back().id) = std::move(*bytes);
     }
     return true;
   }
@@ -189,7 +191,7 @@ class JsonTreeBuilder final : public json::Handler {
     if (level_ != Level::acl_entry || field_ != "perms" || number != static_cast<int32_t>(number)) {
       return wrong_type();
     }
-    node_.acl.back().perms = static_cast<int32_t>(number);
+    entries().back().perms = static_cast<int32_t>(number);
     return true;
   }
   bool number_unsigned(uint64_t number) override {
@@ -206,6 +208,9 @@ class JsonTreeBuilder final : public json::Handler {
     return std::find(fields.begin(), fields.end(), name) != fields.end();
   }
 
+  bool is_list_field() const { return field_ == "acl" || field_ == "guard"; }
+  std::vector<OwnedAcl>& entries() { return node_field_ == "guard" ? node_.guard : node_.acl; }
+
   bool enter(Level level) {
     input_.value_ended();
     level_ = level;
@@ -221,8 +226,9 @@ class JsonTreeBuilder final : public json::Handler {
   bool wrong_type() {
     if (level_ == Level::outside) return fail("a tree must be a JSON list of nodes");
     if (level_ == Level::list) return fail(R"(a node must be an object with "path" and "data")");
-    if (level_ == Level::acl || field_ == "acl") {
-      return fail(R"("acl" must be a list of objects with "scheme", "id" and "perms")");
+    if (level_ == Level::acl || is_list_field()) {
+      return fail(
+          fmt::format(R"("{}" must be a list of objects with "scheme", "id" and "perms")", node_field_));
     }
     return fail(fmt::format(R"("{}" must be a string{})", key_, key_ == "data" ? " or null" : ""));
   }
@@ -230,7 +236,7 @@ class JsonTreeBuilder final : public json::Handler {
   bool set_permissions(std::string_view letters) {
     const auto perms = parse_permissions(letters);
     if (!perms) return fail(fmt::format(R"("perms" is {}; use the letters cdrwa)", excerpt_of(letters)));
-    node_.acl.back().perms = *perms;
+    entries().back().perms = *perms;
     return true;
   }
 
@@ -238,7 +244,7 @@ class JsonTreeBuilder final : public json::Handler {
     for (const JsonField& field : kAclFields) {
       if (!has(acl_fields_, field.name)) return fail(fmt::format(R"(an ACL entry lacks "{}")", field.name));
     }
-    if (node_.acl.back().scheme.empty()) return fail(R"("scheme" is empty)");
+    if (entries().back().scheme.empty()) return fail(R"("scheme" is empty)");
     return enter(Level::acl);
   }
 
@@ -296,8 +302,9 @@ class JsonTreeBuilder final : public json::Handler {
   JsonInput& input_;
   const JsonTreeRules& rules_;
   Level level_ = Level::outside;
-  std::string_view key_;    // the current key: "base64"
-  std::string_view field_;  // the field that it gives: "data"
+  std::string_view key_;         // the current key: "base64"
+  std::string_view field_;       // the field that it gives: "data"
+  std::string_view node_field_;  // the node's field that it belongs to
   Fields node_fields_;
   Fields acl_fields_;
   tree::Node node_;

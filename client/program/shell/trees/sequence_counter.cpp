@@ -1,8 +1,10 @@
 #include "client/program/shell/trees/sequence_counter.h"
 
 #include <array>
+#include <string_view>
 #include <utility>
 
+#include "client/program/tree/sequence_numbers.h"
 #include "protocol/client/keeper.h"
 #include "protocol/jute/codec.h"
 
@@ -10,17 +12,9 @@ namespace paddock::client::shell {
 
 int64_t sequence_counter(const Stat& stat, CounterRule rule) {
   const auto changes = static_cast<uint32_t>(stat.cversion);
-  // The sum wraps as the server's does. It is rounded up, because Paddock hides a child of the root.
-  const uint32_t creations = (changes + static_cast<uint32_t>(stat.num_children) + 1) / 2;
   // Children that no client has created, such as /zookeeper, make cversion slightly negative.
   const bool has_system_children = stat.cversion < 0 && int64_t{stat.cversion} + stat.num_children >= 0;
-  return rule == CounterRule::zookeeper || has_system_children ? creations : changes;
-}
-
-bool has_sequence_suffix(std::string_view name) {
-  constexpr size_t kDigits = 10;
-  return name.size() >= kDigits &&
-         name.find_first_not_of("0123456789", name.size() - kDigits) == std::string_view::npos;
+  return rule == CounterRule::zookeeper || has_system_children ? tree::child_creations(stat) : changes;
 }
 
 // Keeper has /zookeeper too if its data was converted, and its early versions have no /keeper. But it

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "client/program/shell/connection.h"
 
@@ -20,8 +19,6 @@ enum class CounterRule {
 
 // With `upper_bound`, it exceeds INT32_MAX if cversion has wrapped around. Pure.
 int64_t sequence_counter(const Stat& stat, CounterRule rule);
-// Whether the name ends as that of a sequential node. Pure.
-bool has_sequence_suffix(std::string_view name);
 
 struct ServerTraits {
   CounterRule rule = CounterRule::upper_bound;

@@ -101,7 +101,7 @@ void show_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
     if (skip.reason == tree::Skip::Reason::unknown_acl) {
       shell.refuse(ErrorCode::no_auth, skip.path,
                    "the source has no ACL for it, and its parent's is hidden or masked; log in with "
-                   "ADMIN on the parent, or create the node first");
+                   "ADMIN on the parent, create the node first, or leave it open with --no-acls");
     } else if (skip.lacks_permission()) {
       shell.refuse(ErrorCode::no_auth, skip.path);
     } else {

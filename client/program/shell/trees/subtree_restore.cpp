@@ -5,11 +5,13 @@
 #include "client/program/shell/backups/flags.h"
 #include "client/program/shell/commands/consent.h"
 #include "client/program/shell/input/interrupt.h"
+#include "client/program/shell/trees/later_protection.h"
 #include "client/program/shell/trees/sequence_counter.h"
 #include "client/program/shell/trees/subtree.h"
 #include "client/program/shell/trees/zk_past.h"
 #include "client/program/tree/apply.h"
 #include "client/program/tree/changed_nodes.h"
+#include "client/program/tree/sequence_numbers.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
@@ -93,7 +95,7 @@ ExitCode drop_idle_counters(Shell& shell, tree::Plan& plan) {
     bool is_used = counter.missing <= kFewCreations;
     for (view.more = true; view.more && !is_used;) {
       if (const ExitCode code = ask_past(shell, query, view); code != ExitCode::ok) return code;
-      is_used = std::any_of(view.names.begin(), view.names.end(), has_sequence_suffix);
+      is_used = std::any_of(view.names.begin(), view.names.end(), tree::has_sequence_suffix);
       if (!view.names.empty()) query.after = view.names.back();
     }
     if (is_used) plan.counters.push_back(std::move(counter));
@@ -106,7 +108,8 @@ void show_subtree_plan(Shell& shell, const tree::Plan& plan, size_t most) {
   for (const StepKind kind : {StepKind::create, StepKind::change, StepKind::replace, StepKind::remove}) {
     size_t count = 0;
     for (const tree::Step& step : plan.steps) {
-      if (step.kind == kind && ++count <= most) shell.complain(tree::step_text(step));
+      if (step.kind == kind && (step.changes_acl() || step.exposes || ++count <= most))
+        shell.complain(tree::step_text(step));
     }
     if (count > most)
       shell.complain(fmt::format("  and {} more like these (--all shows them)", count - most));
@@ -123,6 +126,9 @@ void show_subtree_plan(Shell& shell, const tree::Plan& plan, size_t most) {
   for (const tree::Skip& skip : plan.skips) {
     if (skip.reason != tree::Skip::Reason::held || ++held <= most) shell.complain(tree::skip_text(skip));
   }
+  if (std::ranges::any_of(plan.skips, &tree::Skip::protects_data))
+    shell.complain(
+        fmt::format("{} restores the earlier ACLs too, and lets more clients read", kAddReadersFlag.name));
   if (held == 0) return;
   shell.complain(fmt::format("Held keys that are left alone: {}. {} restores them too, and can break locks",
                              held, kIncludeHeldFlag.name));
@@ -164,7 +170,9 @@ void show_recreated_parents(Shell& shell, const Arguments& arguments, const Subt
   if (const std::string login = arguments.text(kDigestFlag.name);
       !login.empty() && !shell.options().interactive)
     words.insert(words.end(), {std::string(kDigestFlag.name), login.substr(0, login.find(':'))});
-  if (arguments.has("--yes")) words.emplace_back("--yes");
+  for (const std::string_view flag : {kAddReadersFlag.name, std::string_view("--yes")}) {
+    if (arguments.has(flag)) words.emplace_back(flag);
+  }
   if (!restore.is_from_history)
     words.insert(words.end(), {"--from", arguments.text(kFromFlag.name), "--subtree"});
   words.push_back(restore.root);
@@ -180,6 +188,8 @@ ExitCode show_restore_shortfall(Shell& shell, const tree::Shortfall& shortfall,
   std::string message = fmt::format("The restore is incomplete: {} skipped", shortfall.nodes);
   if (shortfall.lacks_permission)
     message += ". Repeat it with a login that has all permissions there (--digest or --profile)";
+  if (std::ranges::any_of(skips, &tree::Skip::protects_data))
+    message += fmt::format(". To give up the later protection, repeat it with {}", kAddReadersFlag.name);
   if (has(tree::Skip::Reason::changed))
     message += ". Stop the clients that change these nodes, and repeat it";
   if (has(tree::Skip::Reason::purged))
@@ -205,6 +215,11 @@ ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const Subtree
   policy.creates = !policy.repairs || arguments.has("--missing");
   policy.overwrites = policy.deletes = !policy.repairs && !arguments.has("--missing");
   policy.includes_held = arguments.has(kIncludeHeldFlag.name);
+  policy.may_add_readers = arguments.has(kAddReadersFlag.name);
+  policy.has_newly_protected_parent =
+      trees.present.empty() && is_parent_protected_since(shell, root, restore.parent_acl());
+  if (const ExitCode code = add_last_acls(shell, restore.zxid, root, trees); code != ExitCode::ok)
+    return code;
   tree::Plan plan = tree::make_plan(trees.wanted, trees.present, policy);
   if (restore.is_from_history) {
     if (const ExitCode code = drop_idle_counters(shell, plan); code != ExitCode::ok) return code;

@@ -19,6 +19,9 @@ struct SubtreeRestore {
   // Delivers the wanted nodes with absolute paths, each parent before its children, or prints its error. Its
   // first argument says whether the server has a change history.
   std::function<ExitCode(bool, const std::function<void(tree::Node&&)>&)> read_wanted = {};
+  // The ACL that the root's parent had in that state, or an empty one. It is called after `read_wanted`.
+  std::function<std::vector<OwnedAcl>()> parent_acl = {};
+  int64_t zxid = 0;     // of that state
   std::string at = {};  // the value of --at that selects the same state again
   bool is_from_history = true;
   bool needs_persistent_root = true;  // otherwise an ephemeral root stands for an empty tree
@@ -26,7 +29,7 @@ struct SubtreeRestore {
 
 // Reports a root that belongs to the servers.
 ExitCode check_restorable(Shell& shell, const std::string& root);
-// Reads --from, --at, --missing, --recreated, --include-held, --all and --yes.
+// Reads --from, --at, --missing, --recreated, --include-held, --add-readers, --all and --yes.
 // Requires: the session has logged in.
 ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore);
 
