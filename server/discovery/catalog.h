@@ -83,9 +83,9 @@ class Catalog {
   struct Directory {
     bool exists = false;  // otherwise it is kept for its copies
     bool is_readable = false;
-    std::optional<int64_t> reserved_at;  // its czxid, if it is readable and reserved
-    bool is_hidden = false;              // by another spelling
-    bool is_reported = false;            // as hidden
+    std::optional<int64_t> reserved_at;            // its czxid, if it is readable and reserved
+    bool is_hidden = false;                        // by another spelling
+    bool is_reported = false;                      // as hidden
     std::map<std::string, InstancePtr> instances;  // null: the znode is unreadable or malformed
     std::map<std::string, InstancePtr> copies;
     std::map<std::string, std::string> skipped;  // the reasons, by id

@@ -170,8 +170,8 @@ class VersionFinder : public PathVisitor {
   enum class Stage { searching, following, deleted, done };
   struct Search {
     Stage stage = Stage::searching;
-    bool is_after_gap = false;  // a gap lies between the last image and the next one
-    int32_t aversion = 0;       // of the last image
+    bool is_after_gap = false;        // a gap lies between the last image and the next one
+    int32_t aversion = 0;             // of the last image
     bool may_read_if_deleted = true;  // by the ACL of the last image
   };
 

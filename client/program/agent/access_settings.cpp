@@ -15,12 +15,9 @@ constexpr const char* kLegacyAclPolicy = "acl_default_policy";
 
 // Each of these restricts the API unless it is false or empty. Those for gRPC and for the servers' own
 // protocol do not concern the API.
-constexpr std::array kApiRestrictions = {"verify_incoming",
-                                         "verify_incoming_https",
-                                         "tls.defaults.verify_incoming",
-                                         "tls.https.verify_incoming",
-                                         "http_config.block_endpoints",
-                                         "http_config.allow_write_http_from"};
+constexpr std::array kApiRestrictions = {
+    "verify_incoming",           "verify_incoming_https",       "tls.defaults.verify_incoming",
+    "tls.https.verify_incoming", "http_config.block_endpoints", "http_config.allow_write_http_from"};
 
 const Json* find_setting(const Json& document, std::string_view name) {
   const Json* value = &document;

@@ -133,13 +133,14 @@ void RemarkLog::take(const zookeeper::LossyDigest& digest, Instant now) {
 void RemarkLog::take(const zookeeper::WrongSuperPassword& login, Instant now) {
   const int64_t times = wrong_super_passwords_.happened(now, kRefusalsIntervalMs);
   if (times == 0) return;
-  logging::warn("wrong_super_password",
-                {{"user", std::string_view(login.user).substr(0, kMaxNameBytes)},
-                 {"advice",
-                  "the login grants no identity; use the current password, or give superDigest a name that no "
-                  "application uses"},
-                 {"address", logging::word(login.address)},
-                 {"times", times}});
+  logging::warn(
+      "wrong_super_password",
+      {{"user", std::string_view(login.user).substr(0, kMaxNameBytes)},
+       {"advice",
+        "the login grants no identity; use the current password, or give superDigest a name that no "
+        "application uses"},
+       {"address", logging::word(login.address)},
+       {"times", times}});
 }
 
 void RemarkLog::take(const zookeeper::LimitReached& reached, Instant now) {

@@ -40,8 +40,8 @@ class HistoryRun {
       values_.insert(value);
     }
     for (const std::string& each : paths_) {
-      readable_.merge(
-          values_in(outsider_.send({OpCode::get_data, jute::encoded(client::PathWatchRequest{each, false})})));
+      readable_.merge(values_in(
+          outsider_.send({OpCode::get_data, jute::encoded(client::PathWatchRequest{each, false})})));
     }
   }
 
