@@ -236,7 +236,7 @@ class DigestOption(ProfileCase):
 
     def test_no_way_to_name_another_server_sends_it_the_password(self):
         other, received = self.imitate_apache()
-        for line in ("cp /a zk://@/a", "diff zk://@/a /a", "-c 'connect @' -c 'stat /'", "undrain @", "top --once @", "wait-ready @"):
+        for line in ("cp /a zk://@/a", "diff zk://@/a /a", "-c 'connect @' -c 'stat /'", "undrain @", "top --once @", "wait-ready -t 0.1 @"):
             self.assertIn("without the login of --digest", self.run_shell(*self.start, *shlex.split(line.replace("@", other)))[2], line)
         self.run_shell("-s", self.address, "-c", "ls --digest super:test", "-c", f"cp /a zk://{other}/a")
         self.select(f"server={other}")
