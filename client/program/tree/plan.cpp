@@ -156,8 +156,8 @@ class Planner {
           pair.parent != nullptr ? pair.parent->is_newly_protected : policy_.has_newly_protected_parent;
       return;
     }
-    pair.is_newly_protected =
-        policy_.is_restore && wanted != nullptr && !is_protected(wanted->acl) && is_protected(present->acl);
+    pair.is_newly_protected = policy_.is_restore && wanted != nullptr && !is_protected(wanted->acl) &&
+                              (is_protected(present->acl) || is_protected(wanted->guard));
     const bool is_lock = pair.is_held || pair.is_record;
     const bool stays = is_lock || present->state != State::readable || present->is_ephemeral() ||
                        pair.path.size() == 1 ||

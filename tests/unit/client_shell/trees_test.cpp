@@ -26,7 +26,7 @@ class Trees {
   std::string at(const std::string& name) const { return folder_.at(name); }
   static ExitCode put_all(auto& sink, const std::vector<tree::Node>& nodes) {
     for (const tree::Node& node : nodes) {
-      if (const ExitCode code = sink.put(node); code != ExitCode::ok) return code;
+      if (const ExitCode code = sink.put(node, false); code != ExitCode::ok) return code;
     }
     return sink.finish();
   }
@@ -88,7 +88,7 @@ TEST_CASE_METHOD(Trees, "files of people become nodes, their hidden files do not
 TEST_CASE_METHOD(Trees, "a tree survives its way through JSON, with its ACLs") {
   std::vector<tree::Node> tree = kTree;
   tree[2].acl = {{kPermRead, "digest", "u:hash="}, {kPermAll, "world", "anyone"}};
-  JsonSink sink(shell, at("tree.json"));
+  JsonSink sink(shell, at("tree.json"), false);
   REQUIRE(put_all(sink, tree) == ExitCode::ok);
   CHECK(read_all(json_source(at("tree.json"))) == tree);
   CHECK_FALSE(std::filesystem::exists(at("tree.json.part")));
@@ -113,7 +113,7 @@ TEST_CASE_METHOD(Trees, "names and ACLs survive that are no text, are long, or h
   }
   const auto by_path = [](const tree::Node& a, const tree::Node& b) { return a.path < b.path; };
   std::sort(tree.begin(), tree.end(), by_path);
-  JsonSink json(shell, at("odd.json"));
+  JsonSink json(shell, at("odd.json"), false);
   REQUIRE(put_all(json, tree) == ExitCode::ok);
   CHECK(read_all(json_source(at("odd.json"))) == tree);
   DirectorySink folder(shell, at("odd"), {false, false, true});
@@ -143,8 +143,8 @@ TEST_CASE_METHOD(Trees, "of a folder without ACLs nothing is known of them") {
 TEST_CASE_METHOD(Trees, "a file that was not finished leaves the old one") {
   std::ofstream(at("tree.json")) << "old";
   {
-    JsonSink sink(shell, at("tree.json"));
-    CHECK(sink.put(kTree[0]) == ExitCode::ok);
+    JsonSink sink(shell, at("tree.json"), false);
+    CHECK(sink.put(kTree[0], false) == ExitCode::ok);
   }
   std::string text;
   std::getline(std::ifstream(at("tree.json")), text);
