@@ -199,7 +199,7 @@ class Catalog(AgentCase):
         assert_shown("10.0.0.1", "10.0.0.2")
         client.set_acls("/services/web", [make_digest_acl("a", "b", all=True), make_acl("world", "anyone", read=True)])
         assert_shown("10.0.0.2")
-        server.wait_logged("discovery_instance_skipped path=/services/Web .*web has reserved", PATIENCE_S)
+        server.wait_logged('discovery_instance_skipped path="/services/Web" .*web has reserved', PATIENCE_S)
         agent.register("WEB")
         self.wait_for("the refusal", lambda: "/services/web has reserved this name" in agent.process.log.read_text(), PATIENCE_S)
         self.assertIsNone(client.exists("/services/WEB"))
