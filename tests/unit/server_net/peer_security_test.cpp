@@ -109,12 +109,12 @@ TEST_CASE("PeerSecurity: who is not configured, or was asked for no certificate,
 
 TEST_CASE("PeerSecurity: a learner without a line needs the certificate of a member") {
   const auto claimed = GENERATE(std::optional(ServerId{8}), std::optional<ServerId>());
-  const Called called({{"zk1.example.com", 1}});
+  const Called called({{"zk9.example.com", 1}});
   CHECK(called.security->verify_learner(claimed, proof(peer_keys().elsewhere)).ok());
   const Status refused = called.security->verify_learner(claimed, proof(peer_keys().here));
   REQUIRE(!refused);
   CHECK_THAT(refused.fault().message, Catch::Contains("CN=here") && Catch::Contains("add its server.N line"));
-  CHECK(Called({{"zk1.example.com", 1}}, false).security->verify_learner(claimed, proof(peer_keys().here)).ok());
+  CHECK(Called({{"zk9.example.com", 1}}, false).security->verify_learner(claimed, proof(peer_keys().here)).ok());
 }
 
 TEST_CASE("PeerSecurity: where unlisted learners are admitted, a member's id still needs its certificate") {
