@@ -74,7 +74,7 @@ bool may_contain_password(std::string_view line) {
     const std::string_view word = line.substr(begin, end - begin);
     const std::string lower = to_lower(word);
     const bool is_login = (after_digest || lower.starts_with("--digest=")) && word.find(':') != word.npos;
-    const size_t at = word.rfind('@');
+    const size_t at = word.rfind('@', word.find('/', word.find("//") + 2));
     const bool is_url_login = lower.starts_with("zk://") && at != word.npos && word.find(':', 3) < at;
     if (is_login || is_url_login || lower.starts_with("addauth") || is_entry_with_password(word)) return true;
     after_digest = lower == "digest" || lower == "--digest" || lower == "--digest=";
