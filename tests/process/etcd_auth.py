@@ -4,7 +4,6 @@
   etcd_auth.py SERVER --shell PADDOCK [--directory DIR] [test names]
 """
 import signal
-import subprocess
 import sys
 import urllib.error
 import urllib.request
