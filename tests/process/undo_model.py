@@ -147,7 +147,7 @@ class Model(UndoCase):
         for seed in range(cases.options.seeds):
             with self.subTest(seed=seed):
                 root, point, then, now = self.play(seed, PERMISSIVE)
-                code, _, err = self.paddock(self.server.address, "restore", "--at", point, "--yes", "--all", root)
+                code, _, err = self.paddock(self.server.address, "restore", "--at", point, "--yes", "--all", "--add-readers", root)
                 self.assertEqual(code, 0, err)
                 tree = self.stored(root)
                 self.assertEqual(tree, restored(then, now), err)
@@ -158,7 +158,7 @@ class Model(UndoCase):
         for seed in range(cases.options.seeds):
             with self.subTest(seed=seed):
                 root, point, then, now = self.play(seed, RESTRICTIVE)
-                code, _, err = self.paddock(self.server.address, "restore", "--at", point, "--yes", "--all", root)
+                code, _, err = self.paddock(self.server.address, "restore", "--at", point, "--yes", "--all", "--add-readers", root)
                 self.assertIn(code, (0, 4), err)
                 tree = self.stored(root)
                 self.assert_explained(then, now, tree, err)
