@@ -277,6 +277,13 @@ class Logins(ShellCase):
 
 
 class Hints(ShellCase):
+    def test_a_script_stops_at_a_cd_with_an_unset_variable(self):
+        self.out(text="create /app\ncreate /app/app\n")
+        for typed, advice in (("cd", "Write cd /"), ("cd ''", "Write cd /"), ("cd /app/", "Remove the slash")):
+            code, _, err = self.run_shell("-c", typed, "-c", "deleteall app")
+            self.assertEqual((code, advice in err), (2, True), err)
+        self.assertEqual(self.out("-c", "cd /", "-c", "cd app", "-c", "ls"), "[app]\n")
+
     def test_a_habit_from_another_tool_leads_to_the_command_that_works(self):
         for typed, code, advice, corrected in (
                 ("create /a hello world", 2, "quote the data", "create /a 'hello world'"),

@@ -139,7 +139,7 @@ class Scripts(ShellCase):
 
     def test_paths_may_be_relative(self):
         out = self.out(text="create /a 1\ncd a\ncreate b 2\nls\nget b\nset ../a 3\nget .\ncd b\npwd\ncd -\npwd\n"
-                            "multi create c x; delete c\ncd\npwd\n")
+                            "multi create c x; delete c\ncd /\npwd\n")
         self.assertEqual(out.splitlines(), ["Created /a", "Created /a/b", "[b]", "2", "3", "/a/b", "/a",
                                             "Created /a/c", "Deleted /a/c", "/"])
         self.assertEqual(self.run_shell("cd", "/none")[0], 1)
@@ -168,7 +168,7 @@ class Scripts(ShellCase):
                          (0, "x\n", f"'{port}' names no host; using '{self.address}'\n"))
 
     def test_a_slash_at_the_end_means_nothing_but_before_a_number(self):
-        self.assertEqual(self.out(text="create /q/ x\nget /q/\ncreate -s /q/ y\ncd q/\nmulti create -s ./ z\nls /q/\n"),
+        self.assertEqual(self.out(text="create /q/ x\nget /q/\ncreate -s /q/ y\ncd q\nmulti create -s ./ z\nls /q/\n"),
                          "Created /q\nx\nCreated /q/0000000000\nCreated /q/0000000001\n[0000000000, 0000000001]\n")
 
 

@@ -208,6 +208,14 @@ class Acls(ExportCase):
         self.assertEqual(self.owner("mirror", "-a", "dir:old", "/below/a"), "")
         self.assertEqual(self.trees.read("/below/a/private/added")[""].acl, PRIVATE)
 
+    def test_no_acls_adds_no_hash_to_an_export_that_has_acls(self):
+        self.trees.put("/app", {"": SECRET})
+        self.owner("mirror", "/app", "dir:saved")
+        self.assertIn("Delete that file", self.owner("mirror", "--no-acls", "/app", "dir:saved", code=1))
+        (self.directory / "saved/.acl").unlink()
+        self.owner("mirror", "--no-acls", "/app", "dir:saved")
+        self.assertFalse((self.directory / "saved/.acl").exists())
+
     def test_an_acl_file_of_a_newer_format_is_refused(self):
         (self.directory / "new").mkdir()
         (self.directory / "new/.acl").write_text('[{"path":"","data":"paddock-acl-format 3"}]')

@@ -42,6 +42,11 @@ class Reconnections(ShellCase):
         self.assertEqual(self.rest(watcher), ["NodeDataChanged /old", "NodeCreated /new", "NodeDataChanged /new", "NodeDeleted /old",
                                               "NodeDeleted /same", "NodeCreated /same", "NodeCreated /meanwhile", "NodeCreated /last"])
 
+    def test_a_change_that_the_history_hides_causes_a_resync(self):
+        watcher = self.watch("/app", "-n", "1")
+        self.miss("set /app/old missed\nsetAcl /app/old world:anyone:a\nsetAcl /app/old world:anyone:cdrwa\n")
+        self.assertEqual(self.rest(watcher), ["Resync /app"])
+
     def test_a_connection_may_break_among_the_events_of_one_transaction(self):
         paths = [f"/app/{number:03}{'x' * 1000}" for number in range(200)]  # more than the proxy reads at once
         watcher = self.watch("/app", "-n", "201")

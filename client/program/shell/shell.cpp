@@ -211,9 +211,9 @@ Result<cli::Target> Shell::target_for_named(const std::vector<HostPort>& servers
   target->drop_digest();
   if (!advice.empty()) {
     print_notice(fmt::format(
-        "warning: connecting to {} without the login of --digest, which is for other servers. To log in "
+        "warning: connecting to {}{} without the login of --digest, which is for other servers. To log in "
         "there, {}",
-        to_string(servers.front()), advice));
+        to_string(servers.front()), servers.size() > 1 ? " and others" : "", advice));
   }
   return target;
 }

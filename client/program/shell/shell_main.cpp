@@ -203,7 +203,7 @@ int report_exception() {
 
 }  // namespace
 
-int shell_main(std::vector<std::string> arguments) {
+int shell_main(const std::vector<std::string>& arguments) {
   // The session must still be closed when the reader of the output exits early.
   std::signal(SIGPIPE, SIG_IGN);
   std::set_terminate(exit_after_exception);

@@ -7,6 +7,6 @@
 namespace paddock::client::shell {
 
 // Returns the exit code. `arguments` without the program's name.
-int shell_main(std::vector<std::string> arguments);
+int shell_main(const std::vector<std::string>& arguments);
 
 }  // namespace paddock::client::shell

@@ -102,8 +102,9 @@ ExitCode show_copy_skips(Shell& shell, std::vector<tree::Skip>& skips, const std
   if (std::ranges::any_of(skips, &tree::Skip::protects_data)) {
     shell.complain(
         fmt::format("At the source, these nodes are protected by their ACLs, or with isolation by that of "
-                    "their top-level "
-                    "node. Restrict the destination with setAcl, or allow more readers with --add-readers{}",
+                    "their top-level node. Restrict existing nodes of the destination with setAcl. For new "
+                    "nodes from an isolated source, first run setAcl -R on the source. Or allow more readers "
+                    "with --add-readers{}",
                     policy.overwrites ? "" : ". If the copy's root exists by now, add --overwrite"));
   }
   if (has(Why::held) || has(Why::sessions))

@@ -1,6 +1,8 @@
 #include "client/program/shell/commands/event_feed.h"
 
 #include <algorithm>
+#include <set>
+#include <vector>
 
 #include "client/program/shell/input/interrupt.h"
 #include "client/program/shell/output/standard_output.h"
@@ -16,6 +18,16 @@ constexpr auto kPositionRefreshInterval = std::chrono::seconds(10);
 
 bool lacks_reply(ErrorCode err) {
   return err != ErrorCode::ok && exit_code_of(err) == ExitCode::unreachable;
+}
+
+// A later ACL or a purge hides a change that a connected client would have seen. That does not matter for a
+// node which the client may not read now.
+bool hides_an_event(Shell& shell, const std::vector<NodeChange>& changes) {
+  std::set<std::string_view> checked;
+  return std::ranges::any_of(changes, [&](const NodeChange& change) {
+    return change.after.presence == Presence::hidden && checked.insert(change.path).second &&
+           shell.zk().get(change.path).err != ErrorCode::no_auth;
+  });
 }
 
 }  // namespace
@@ -115,6 +127,8 @@ ErrorCode EventFeed::replay_page() {
   if (!view) return view.err;
   if (view.value.reach != PastReach::reached) return ErrorCode::unimplemented;
   for (const NodeChange& change : view.value.changes) replay(change);
+  if (hides_an_event(shell_, view.value.changes))
+    ready_.push_back({kResyncEvent, path_, Zxid{view.value.zxid}});
   position_ = replayed_zxid_ = view.value.zxid;
   partial_changes_ = view.value.details.partial_changes;
   is_behind_ = view.value.more || partial_changes_ > 0;

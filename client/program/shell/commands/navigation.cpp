@@ -13,6 +13,13 @@ constexpr int64_t kChildrenShown = 100;
 
 ExitCode cd(Shell& shell, const Arguments& arguments) {
   std::string path = "/";
+  // After an unset variable, the next relative path would name another tree.
+  if (const ShellOptions& options = shell.options(); !options.interactive && !options.single_command) {
+    if (arguments.count() == 0 || arguments.at(0).empty())
+      return shell.wrong_usage("cd: a script must name the path, because a variable may be unset. Write cd /");
+    if (arguments.at(0).size() > 1 && arguments.at(0).ends_with('/'))
+      return shell.wrong_usage("cd: the path ends with a slash, so a variable may be unset. Remove the slash");
+  }
   if (arguments.count() > 0 && arguments.at(0) == "-") {
     path = shell.before();
   } else if (arguments.count() > 0) {

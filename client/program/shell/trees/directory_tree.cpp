@@ -314,6 +314,12 @@ ExitCode DirectorySink::begin() {
                        fmt::format("{}. To replace the ACLs, export to {} with mirror -a",
                                    loaded.fault().message, acls_.file().parent_path().string()));
   }
+  if (options_.omits_acls && acls_.is_loaded()) {
+    return shell_.fail(ExitCode::refused,
+                       fmt::format("{} records ACLs, which would become outdated. Delete that file, or omit "
+                                   "--no-acls",
+                                   acls_.file().string()));
+  }
   if (const ExitCode code = check_other_files(is_incomplete); code != ExitCode::ok) return code;
   outdated_ = acls_.inner_files();
   saves_acls_ = saves_acls_ || options_.acl || acls_.is_loaded();

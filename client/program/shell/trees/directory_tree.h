@@ -66,6 +66,7 @@ struct DirectorySinkOptions {
   bool acl = false;  // otherwise it only keeps an existing ".acl" up to date, until require_acls()
   bool is_recursive = true;
   bool is_public = false;  // otherwise protected nodes get private files
+  bool omits_acls = false;  // so it refuses an export that has them
 };
 
 class DirectorySink {

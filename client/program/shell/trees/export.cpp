@@ -76,9 +76,9 @@ tree::Report export_tree(Shell& shell, const tree::Source& source, Guards& guard
     JsonSink sink(shell, request.to.path, request.is_public);
     return export_to(sink, shell, source, guards, policy, request);
   }
-  DirectorySink sink(
-      shell, request.to.path,
-      {policy.overwrites, policy.deletes, policy.replaces_acls, request.is_recursive, request.is_public});
+  DirectorySink sink(shell, request.to.path,
+                     {policy.overwrites, policy.deletes, policy.replaces_acls, request.is_recursive,
+                      request.is_public, !policy.acls});
   return export_to(sink, shell, source, guards, policy, request);
 }
 
