@@ -58,6 +58,13 @@ Async<std::string> find_name_conflict(ClientPtr zk, std::string path, Limits lim
     co_return "lookups ignore letter case, and " + owner.directory() +
         " has reserved this name; choose another name, or use that spelling";
   }
+  // Its owner could make it readable at any time, and would then take the name over.
+  const auto is_private = [&](const std::string& other) {
+    return std::ranges::count(read.value.readable, other) == 0;
+  };
+  if (const auto other = std::ranges::find_if(others, is_private); read && other != others.end())
+    co_return "lookups ignore letter case, and " + *other +
+        " is private to another client; choose another name";
   if (read.value.readable.empty() || !reserves_name(zk->acl_for(path))) co_return std::string();
   co_return "lookups ignore letter case, so this service would hide " + read.value.readable.front() +
       "; choose another name, use that spelling, or delete that znode if it is unused";

@@ -171,6 +171,11 @@ class Profiles(SecureCase):
             self.set_acl("/services/web", "world:anyone:cdrwa")
             until_instances(states, [here, there])
 
+    def test_a_new_service_avoids_a_spelling_whose_owner_could_reveal_it(self):
+        self.shell("--profile", "prod/clients/shop/shop.profile", "create", "/services/Web", "", "x509:CN=shop:cdrwa")
+        self.assertRaisesRegex(paddock.NoAuth, "/services/Web is private.*another name", self.web.register_instance, "web", "a", 80)
+        self.web.register_instance("web2", "a", 80).close()
+
     def test_a_new_reserved_service_does_not_displace_an_open_one(self):
         self.shell("--profile", "prod/admin/admin.profile", "create", "/services/Web")
         self.assertRaisesRegex(paddock.NoAuth, "would hide /services/Web.*delete that znode", self.web.register_instance, "web", "a", 80)
