@@ -1,5 +1,7 @@
 #include "server/store/directory/seeding.h"
 
+#include <random>
+
 #include <algorithm>
 
 #include "server/etcd_entry/member_layout.h"
@@ -9,6 +11,7 @@
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/format_file.h"
 #include "server/store/directory/lineage_file.h"
+#include "server/store/directory/pair_file.h"
 #include "server/store/directory/place_file.h"
 #include "server/store/directory/survey.h"
 #include "server/store/java/java_guard.h"
@@ -92,6 +95,7 @@ Status write_seed(Env& env, const StoreDirectories& directories, const znode::St
   if (done.ok()) done = write_epochs(env, directories.data, epochs);
   if (done.ok()) done = note_lineage(env, directories.data, {{}, epochs, lineage});
   if (done.ok()) done = note_place(env, directories.data);
+  if (done.ok()) done = pair_directories(env, directories, std::random_device()());
   return done.ok() ? write_formats(env, directories) : done;
 }
 
