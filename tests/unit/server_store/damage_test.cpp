@@ -184,7 +184,19 @@ TEST_CASE("the snapshot that a member gets while both its disks are missing is n
   swap_directories(env, "/data", "/hidden-data");
   join(4);
   swap_directories(env, "/log", "/hidden-log");
-  expect_wait_for_disk(env);
+  // Even a leader's offer replaces nothing, because that leader may have begun without its disks too.
+  StoreOptions options = ensemble_options(true);
+  options.replaces_missing_disk = GENERATE(false, true);
+  znode::State state{znode::Options{}};
+  const uint64_t operations = env.operations();
+  const auto opened = open_store(env, options, state);
+  REQUIRE_FALSE(opened.ok());
+  CHECK_THAT(opened.fault().message, Catch::Contains("mount both volumes"));
+  CHECK(env.operations() - operations <= 2);
+  swap_directories(env, "/data", "/hidden-data");
+  StoreDriver driver(env, ensemble_options(true));
+  expect_open(driver);
+  CHECK(driver.recovered.epochs == Epochs{3, 3});
 }
 
 TEST_CASE("a standalone server does not start on what a member of an ensemble put aside") {

@@ -53,9 +53,9 @@ TEST_CASE("a snapshot replaces everything; the log goes on behind it, the checkp
     wait_until_filled(driver, env);
     REQUIRE(driver.run_to(kBehind + 5, kDataBytes));
     while (driver.store().status().checkpoint < Zxid{kBehind + 5}) std::this_thread::yield();
-    CHECK(names(env, "/log/paddock") == std::vector<std::string>{"FORMAT", "LOCK", "wal.1"});
+    CHECK(names(env, "/log/paddock") == std::vector<std::string>{"FORMAT", "LOCK", "PAIR", "wal.1"});
     CHECK(names(env, "/data/paddock") ==
-          std::vector<std::string>{"BASE", "FORMAT", "LOCK", "PLACE", "checkpoint.1", "epochs"});
+          std::vector<std::string>{"BASE", "FORMAT", "LOCK", "PAIR", "PLACE", "checkpoint.1", "epochs"});
   }
   StoreDriver driver(env, small_options());
   expect_open(driver);
@@ -110,14 +110,14 @@ TEST_CASE("nothing of a snapshot that is not ended is told or kept") {
     if (abandon) {
       driver.submit(SnapshotAbandon{driver.next_seq()});
       REQUIRE(driver.wait());
-      CHECK(names(env, "/log/paddock") == std::vector<std::string>{"FORMAT", "LOCK", "wal"});
+      CHECK(names(env, "/log/paddock") == std::vector<std::string>{"FORMAT", "LOCK", "PAIR", "wal"});
     }
     CHECK(driver.acknowledged == Zxid{kOwn});
   }
   StoreDriver driver(env, small_options());
   expect_open(driver);
   CHECK(driver.state->checksum() == history.after(kOwn));
-  CHECK(names(env, "/log/paddock") == std::vector<std::string>{"FORMAT", "LOCK", "wal"});
+  CHECK(names(env, "/log/paddock") == std::vector<std::string>{"FORMAT", "LOCK", "PAIR", "wal"});
   REQUIRE(driver.run_to(kOwn + 3, kDataBytes));
 }
 
