@@ -30,10 +30,10 @@ ACLS = [OPEN_ACL] * 4 + [acl_of("web"), acl_of("shop"), acl_of("web", "shop"), [
 
 
 class ReadersCase(TreeCase):
-    def start_server(self, name, **settings):
+    def start_server(self, name, isolation="true", **settings):
         port = free_port()
         admin = {"admin.enableServer": "true", "admin.serverPort": port, "admin.serverAddress": "127.0.0.1", "admin.rateLimiterIntervalInMS": 0}
-        server = super().start_server(name, forceSync="no", **{"paddock.isolation": "true"}, **admin, **settings)
+        server = super().start_server(name, forceSync="no", **{"paddock.isolation": isolation}, **admin, **settings)
         server.wait_listening(("127.0.0.1", port))
         return server
 
@@ -167,6 +167,17 @@ class Situations(ReadersCase):
             self.assertEqual(self.readable(), self.before)
         self.assertIn("readable by others", self.admin("cp", "-r", "--add-readers", "dir:d", "/public/copy"))
         self.assertIn(("anyone", b"value-1"), self.readable())
+
+    def test_a_backup_keeps_its_gates_for_a_shell_whose_server_has_no_isolation(self):
+        self.admin("backup", "saved")
+        plain = ("-s", f"127.0.0.1:{self.start_server('plain', isolation='false').port}")
+        self.assertIn("--add-readers", self.admin(*plain, "cp", "-r", "backup:saved:/web/config", "/copy", code=1))
+        self.admin(*plain, "stat", "/copy/password", code=1)
+        self.admin(*plain, "cp", "-r", "backup:saved:/web/config", "json:f")
+        self.assertEqual(stat.S_IMODE((self.directory / "f").stat().st_mode), 0o600)
+        self.admin(*plain, "cp", "-r", "--add-readers", "backup:saved:/web", "/web")
+        self.admin(*plain, "backup", "open")
+        self.admin(*plain, "cp", "-r", "backup:open:/web/config", "/copy")
 
     def test_a_mirror_that_skips_a_node_for_its_readers_deletes_nothing(self):
         self.assertIn("/public/a is not deleted", self.admin("mirror", "/web/config", "/public", code=1))

@@ -230,10 +230,11 @@ void HttpEndpoints::take_snapshot(const http::Request& request, const http::Repl
                                           {"zxid", logging::hex(opened->zxid.value)}});
       if (opened->may_be_stale) logging::warn("stale_snapshot", {{"zxid", logging::hex(opened->zxid.value)}});
     }
-    reply([snapshot = std::move(*opened), is_streamed] {
+    reply([snapshot = std::move(*opened), is_streamed, is_isolated = backends_.server.is_isolated()] {
       http::Response answer = admin::command_answer("snapshot");
       answer.headers = {{"last_zxid", fmt::format("{:#x}", snapshot.zxid.value)}};
       if (snapshot.may_be_stale) answer.headers.emplace_back("may_be_stale", "true");
+      if (is_isolated) answer.headers.emplace_back("isolated", "true");
       if (!is_streamed) return answer;
       answer.type = "application/octet-stream";
       answer.pieces = snapshot.pieces;

@@ -38,6 +38,7 @@ class LocalServer final : public admin::ServerView {
   ScrubService& scrub() { return scrub_; }
   LastBackup& last_backup() { return last_backup_; }
   const std::optional<net::TlsOptions>& client_port_tls() const { return parts_.settings.clients.tls; }
+  bool is_isolated() const { return parts_.settings.znode.isolation; }
 
   replica::ServerStatus server() const override;
   reports::ServerReport report() const override;

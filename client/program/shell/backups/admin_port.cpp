@@ -276,6 +276,7 @@ ExitCode AdminPort::try_snapshot(int64_t& zxid, const TakePiece& take) {
       client_->status() == 200 && client_->header("Content-Type") == "application/octet-stream";
   zxid = parse_decoded(client_->header("last_zxid")).value_or(0);
   may_be_stale_ = client_->header("may_be_stale") == "true";
+  is_isolated_ = client_->header("isolated") == "true";
   std::string refusal;
   while (true) {
     const std::string come = client_->take_body();

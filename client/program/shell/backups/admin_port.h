@@ -60,6 +60,8 @@ class AdminPort {
   bool is_out_of_service() const { return is_out_of_service_; }
   // The last snapshot came from a server that reached no quorum, so it can lack acknowledged writes.
   bool may_be_stale() const { return may_be_stale_; }
+  // The last snapshot came from a server that reported paddock.isolation.
+  bool is_isolated() const { return is_isolated_; }
 
  private:
   using Error = http::Client::Error;
@@ -99,6 +101,7 @@ class AdminPort {
   bool is_out_of_service_ = false;
   bool is_rate_limited_ = false;
   bool may_be_stale_ = false;
+  bool is_isolated_ = false;
   std::optional<std::chrono::seconds> retry_after_;
   std::chrono::milliseconds waited_{0};  // for rate limits, by this command
   std::chrono::seconds timeout_{0};

@@ -27,6 +27,7 @@ namespace fs = std::filesystem;
 constexpr const char* kBlocks = "/blocks";
 constexpr const char* kBackups = "/backups";
 constexpr const char* kOrder = "/ORDER";
+constexpr const char* kIsolated = "/ISOLATED";
 constexpr std::string_view kUnfinished = ".part";
 
 Fault file_fault(const std::string& path) {
@@ -186,6 +187,14 @@ Result<std::string> BackupFolder::read(const BackupBlock& block) const {
   auto bytes = read_file(path);
   const bool is_whole = !bytes.ok() || (bytes->size() == block.bytes && sha256_of(*bytes) == block.name);
   return is_whole ? std::move(bytes) : make_fault("{}: is damaged", path);
+}
+
+bool BackupFolder::is_isolated() const {
+  return ::access((path_ + kIsolated).c_str(), F_OK) == 0;
+}
+
+Status BackupFolder::mark_isolated() {
+  return is_isolated() ? ok_status() : write_file(path_ + kIsolated, "", true);
 }
 
 Result<bool> BackupFolder::put(std::string_view block, Backup& backup) {

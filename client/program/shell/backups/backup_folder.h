@@ -4,6 +4,7 @@
 //   <folder>/backups/<Backup::name()>      which blocks it is made of (backup.h)
 //   <folder>/blocks/<ab>/<sha-256>         abcdef...: a part of one snapshot file or several
 //   <folder>/ORDER                         the names of the backups, one a line, in the order of taking
+//   <folder>/ISOLATED                      exists once an isolated server has supplied a backup
 //   <folder>/LOCK                          held by the writer; its mtime is the last run with --keep
 //
 // Invariants
@@ -43,9 +44,12 @@ class BackupFolder {
   // A fault names the file.
   Result<Backup> read(const std::string& name) const;
   Result<std::string> read(const BackupBlock& block) const;
+  bool is_isolated() const;
 
   // Adds a block to `backup`. True: it was not there.
   Result<bool> put(std::string_view block, Backup& backup);
+  // Records that the ACLs of top-level nodes protect the nodes below them. The next add() makes it durable.
+  Status mark_isolated();
   // Lists it as the newest backup, durably.
   Status add(const Backup& backup);
   // Removes the blocks that put() has created since the last add().

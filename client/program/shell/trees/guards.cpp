@@ -1,5 +1,7 @@
 #include "client/program/shell/trees/guards.h"
 
+#include "client/program/shell/backups/backup_folder.h"
+
 namespace paddock::client::shell {
 
 Guards::Guards(Shell& shell, Endpoint& source, Endpoint& destination)
@@ -16,7 +18,7 @@ Guards::Guards(Shell& shell, Endpoint& source, Endpoint& destination)
 
 bool Guards::is_source_isolated() {
   if (source_.is_on_server()) return source_.is_isolated().value_or(true);
-  return own_server_.is_isolated().value_or(true) ||
+  return BackupFolder(source_.place().backups).is_isolated() || own_server_.is_isolated().value_or(true) ||
          (destination_.is_on_server() && destination_.is_isolated().value_or(false));
 }
 

@@ -4,7 +4,7 @@
 // Owner: one copy, on the shell's thread. It only reads. What it cannot find out counts as protection at the
 // source, and as none at the destination.
 //
-// Limit: a backup does not record the setting, so it is judged by the servers that the command uses.
+// Limit: a backup directory that does not record isolation is judged by the servers that the command uses.
 #pragma once
 
 #include <map>
