@@ -201,6 +201,23 @@ class Situations(ReadersCase):
         self.admin("restore", "--yes", "--add-readers", "--from", "saved")
         self.assertEqual(self.out("get", names[1]), "old\n")
 
+    def test_a_whole_restore_opens_a_node_that_was_deleted_while_protected_only_on_request(self):
+        plain = ("-s", f"127.0.0.1:{self.start_server('plain', isolation='false').port}")
+        self.out(*plain, text="create /app\ncreate /app/key value-3\ncreate /app/open\ncreate /again value-4\ncreate /other\n")
+        self.admin(*plain, "backup", "saved")
+        web = ":".join((*GATES["web"][0][1:], "cdrwa"))
+        self.out(*plain, text=f"setAcl /app/key {web}\nsetAcl /again {web}\nset /app/open x\nset /other x\n")
+        self.out(*plain, *SUPER, text="deleteall /app\ndelete /again\ncreate /again\n")
+        restore = (*plain, "restore", "--yes", "--from", "saved")
+        for login, reason in ((SUPER, "ACL digest:web:cdrwa -> world:anyone:cdrwa"), ((), "it has been protected since")):
+            code, _, err = self.run_shell(*login, *restore)
+            self.assertEqual(code, 1, err)
+            self.assertIn(f"+ /app\n+ /app/key; {reason}; adds readers\n+ /app/open\n~ /again; {reason}; adds readers\n~ /other\n", err)
+            self.assertIn("--add-readers", err)
+        self.admin(*plain, "stat", "/app", code=1)
+        self.admin(*restore, "--add-readers")
+        self.assertEqual(self.out(*plain, "get", "/app/key"), "value-3\n")
+
     def test_a_deleted_node_is_not_opened_after_its_parent_was_protected(self):
         point = hex(self.trees.last_zxid)
         self.admin("backup", "saved")

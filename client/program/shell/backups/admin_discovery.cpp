@@ -85,12 +85,15 @@ class AdminDiscovery {
     // --ca implies --tls, but may be meant for the admin port alone. An unauthenticated response must not
     // decide where a profile's login goes.
     const bool allows_plaintext = shell_.options().profile.empty() || !shell_.options().admin.empty();
-    if (are_all_silent() && transport && allows_plaintext) replies = ask_servers(hosts_, more, nullptr);
+    const bool accepts_transport = !are_all_silent();
+    if (!accepts_transport && transport && allows_plaintext) replies = ask_servers(hosts_, more, nullptr);
     // Apache ZooKeeper may reset the connection because of the bytes after the word.
     if (are_all_silent()) replies = ask_servers(hosts_, "srvr", transport);
     for (const auto& reply : replies) {
       identities_.push_back(reply.ok() ? parse_server_identity(reply->text) : ServerIdentity());
       has_answer_ = has_answer_ || reply.ok();
+      if (accepts_transport && !identities_.back().instance.empty() && !identities_.back().mode.empty())
+        port_.add_client_port(hosts_[identities_.size() - 1]);
     }
   }
 

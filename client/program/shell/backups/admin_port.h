@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "client/program/shell/backups/admin_address.h"
 #include "client/program/shell/shell.h"
@@ -28,6 +29,10 @@ class AdminPort {
   bool uses_profile() const { return uses_profile_; }
   // Later requests go to the first of these hosts that accepts a connection.
   ExitCode use(AdminAddress address);
+
+  // Client ports of the same ensemble at which a Paddock server is serving. Empty if none is known.
+  const std::vector<HostPort>& client_ports() const { return client_ports_; }
+  void add_client_port(HostPort address) { client_ports_.push_back(std::move(address)); }
 
   // Runs a command that needs no login, and sends no credentials. A fault names the port; the shell hears
   // nothing. A response that is not a JSON object gives an empty object.
@@ -91,6 +96,7 @@ class AdminPort {
 
   Shell& shell_;
   AdminAddress address_;
+  std::vector<HostPort> client_ports_;
   TlsOptions tls_options_;
   TlsContext tls_;  // null: plain HTTP
   std::string authorization_;

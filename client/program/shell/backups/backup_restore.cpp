@@ -16,10 +16,12 @@
 #include "client/program/shell/commands/consent.h"
 #include "client/program/shell/output/json_forms.h"
 #include "client/program/shell/output/progress.h"
+#include "client/program/shell/trees/later_protection.h"
 #include "client/program/shell/trees/subtree.h"
 #include "client/program/shell/trees/zk_past.h"
 #include "client/program/tree/apply.h"
 #include "client/program/tree/plan.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -46,7 +48,7 @@ const char* consequences_of(RestoreScope scope) {
 struct RestoreForecast {
   std::vector<std::string> created, changed, deleted;
   bool replaces_etcd = false;
-  std::map<std::string, std::string> acl_changes = {};  // as text, for paths in `changed`
+  std::map<std::string, std::string> acl_changes = {};  // as text, for paths in `created` and `changed`
   tree::Tally opened = {};                              // the nodes among them that gain readers
   bool is_empty() const { return created.empty() && changed.empty() && deleted.empty() && !replaces_etcd; }
 };
@@ -60,8 +62,10 @@ RestoreForecast further_changes(const RestoreForecast& all, const RestoreForecas
     const auto shown = known.acl_changes.find(change.first);
     if (shown != known.acl_changes.end() && shown->second == change.second) continue;
     further.acl_changes.insert(change);
-    const auto place = std::ranges::lower_bound(further.changed, change.first, tree::tree_less);
-    if (place == further.changed.end() || *place != change.first) further.changed.insert(place, change.first);
+    const bool is_created = std::ranges::binary_search(all.created, change.first, tree::tree_less);
+    std::vector<std::string>& paths = is_created ? further.created : further.changed;
+    const auto place = std::ranges::lower_bound(paths, change.first, tree::tree_less);
+    if (place == paths.end() || *place != change.first) paths.insert(place, change.first);
   }
   further.replaces_etcd = all.replaces_etcd && !known.replaces_etcd;
   return further;
@@ -183,9 +187,48 @@ class RestoreFromBackup {
       changes.acl_changes[step.path()] = tree::acl_change_text(from, to) + (opens ? "; adds readers" : "");
       if (opens) changes.opened.add(step.path());
     });
+    if (scope_ != RestoreScope::etcd) add_deleted_acls(changes);
     if (scope_ == RestoreScope::znodes) changes_->replaces_etcd = false;
     if (scope_ == RestoreScope::etcd) changes_ = RestoreForecast{{}, {}, {}, changes_->replaces_etcd};
     return ExitCode::ok;
+  }
+
+  // Only the change history knows that a node was protected before its deletion. A restore must not depend on
+  // it, because the client port may be unknown or refuse this login.
+  void add_deleted_acls(RestoreForecast& changes) {
+    std::vector<std::string> paths = changes.created;
+    std::ranges::copy_if(changes.changed, std::back_inserter(paths),
+                         [&](const std::string& path) { return !changes.acl_changes.contains(path); });
+    cli::Target target = shell_.options();
+    if (paths.empty() || port_.client_ports().empty() || !target.take_digest(arguments_)) return;
+    target.connection.is_operator = true;
+    Connection zk({port_.client_ports(), ""}, target.connection, [](const Event&) {});
+    if (!zk.wait_connected()) return;
+    for (const auto& [path, last] : last_versions(zk, choice_.backup().zxid, paths)) {
+      const std::vector<OwnedAcl> acl = wanted_acl(path);
+      if (last.presence == Presence::hidden && !last.purged) {
+        if (!was_public(path)) continue;
+        changes.acl_changes[path] = "it has been protected since; adds readers";
+      } else {
+        // Masked digests differ from all others.
+        if (!tree::adds_readers(last.acl, acl) || (!last.acl_is_whole && tree::is_protected(acl))) continue;
+        changes.acl_changes[path] = tree::acl_change_text(last.acl, acl) + "; adds readers";
+      }
+      changes.opened.add(path);
+    }
+  }
+
+  std::vector<OwnedAcl> wanted_acl(std::string_view path) {
+    const auto index = wanted_.find(path);
+    return index ? wanted_.at(*index).acl : std::vector<OwnedAcl>();
+  }
+
+  // Otherwise the history may hide the node although no ACL has changed.
+  bool was_public(std::string_view path) {
+    for (; !port_.is_isolated() && !tree::is_protected(wanted_acl(path)); path = parent_path(path)) {
+      if (path == "/") return true;
+    }
+    return false;
   }
 
   // Clients may never stop writing, so the user is asked a second time at most.
@@ -244,7 +287,7 @@ class RestoreFromBackup {
   void show(const RestoreForecast& changes) {
     if (scope_ == RestoreScope::etcd)
       return shell_.complain("All of etcd's keys, leases, users and roles are replaced with the backup's");
-    show_paths('+', changes.created);
+    show_paths('+', changes.created, changes.acl_changes);
     show_paths('~', changes.changed, changes.acl_changes);
     show_paths('-', changes.deleted);
     shell_.complain(fmt::format("{} to create, {} to change, {} to delete", changes.created.size(),
