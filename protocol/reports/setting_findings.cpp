@@ -152,8 +152,9 @@ void check_max_buffer(const ServerReport& report, const Reports& reports, const 
 }
 
 // Apache ZooKeeper could not resume a session with a secret password. Isolation has a warning of its own.
+// A server that waits has no sessions, and its notes must end with the command that the operator copies.
 void check_session_secret(const ServerReport& report, const Reports& reports, const ServerFindings& out) {
-  if (!report.ports.lacks_session_secret || report.ports.isolation.is_in_use() ||
+  if (!report.is_serving() || !report.ports.lacks_session_secret || report.ports.isolation.is_in_use() ||
       std::ranges::any_of(reports, runs_apache))
     return;
   out.add(Condition::no_session_secret, Severity::info, "no session secret",

@@ -79,6 +79,9 @@ TEST_CASE("a missing session secret is reported, unless a member runs Apache or 
   SECTION("isolation") {
     all[0].ports.isolation.is_on = true;
   }
+  SECTION("a server that waits") {
+    all[0].error = "not serving";
+  }
   std::vector<Finding> found;
   check_session_secret(all[0], all, {all[0], 0, found});
   CHECK(found.size() == expected);
