@@ -448,6 +448,9 @@ class Migration(JobCase):
             self.hosts[name].run(f"cat >{JAAS}; echo java.security.auth.login.config={JAAS} >>/etc/paddock/zoo.cfg",
                                  typed='Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_web="secret"; };')
             self.hosts[name].run(*blocks(MIGRATING, "After the migration"))
+        # With that file, a restarted server has logins, and still no session secret.
+        self.hosts[self.leader_last()[0]].run("systemctl restart paddockd")
+        self.intended_findings = {"no_session_secret"}
 
 
 def is_selected(case):
