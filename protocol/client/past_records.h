@@ -37,6 +37,10 @@ enum class PastTask : int32_t {
   subtree = 8,
   // Removes all earlier values of `paths` from this server's history. Requires the ADMIN permission.
   purge = 9,
+  // The ACLs with which nodes at `paths` were deleted after `at_zxid`, as far as the history reaches. Each is
+  // the `before` of a change, of which only the path is set besides. It is hidden if it does not let the client
+  // read. Left out are repetitions, ephemeral nodes, and ACLs that let everybody read.
+  last_acls = 10,
 };
 
 // Earlier servers ignore these fields.

@@ -260,6 +260,20 @@ class CountsFinder : public PathVisitor {
   std::vector<bool> is_open_;
 };
 
+class DeletionFinder : public PathVisitor {
+ public:
+  explicit DeletionFinder(const std::function<void(size_t, const Image&)>& take) : take_(take) {}
+
+  Wants wants(size_t) const override { return Wants::milestones; }
+  void take(size_t path, const Record& record) override {
+    if (record.before && record.parent) take_(path, *record.before);
+  }
+  void cross_gap(size_t) override {}
+
+ private:
+  const std::function<void(size_t, const Image&)>& take_;
+};
+
 // The first record of a child shows whether it existed at the point.
 class ChildrenFinder : public PathVisitor {
  public:
@@ -349,6 +363,12 @@ Result<std::vector<NodeCursor>> nodes_at(const Timeline& timeline, const LiveNod
   CountsFinder counts(cursors, point, live.now);
   if (Status done = scan_forward(timeline, live.paths, point, counts); !done.ok()) return done.fault();
   return cursors;
+}
+
+Status each_deletion(const Timeline& timeline, std::span<const std::string> paths, Zxid point,
+                     const std::function<void(size_t, const Image&)>& take) {
+  DeletionFinder finder(take);
+  return scan_forward(timeline, paths, point, finder);
 }
 
 Result<std::vector<ChildNames>> children_at(const Timeline& timeline, const LiveNodes& live, Zxid point,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -38,6 +39,11 @@ struct LookupOptions {
 // Requires: `point` is in the timeline and not inside a gap.
 Result<std::vector<NodeCursor>> nodes_at(const Timeline& timeline, const LiveNodes& live, Zxid point,
                                          const Viewer& viewer, const LookupOptions& options);
+
+// Passes on the last image of each node that was deleted at one of `paths` after `point`, with the index of
+// its path. The image is valid during the call.
+Status each_deletion(const Timeline& timeline, std::span<const std::string> paths, Zxid point,
+                     const std::function<void(size_t, const Image&)>& take);
 
 // Sorted names, or nothing if a gap hides them.
 using ChildNames = std::optional<std::vector<std::string>>;

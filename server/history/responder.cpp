@@ -12,6 +12,7 @@
 #include "server/history/hashes.h"
 #include "server/history/node_lookup.h"
 #include "server/history/stamp_lookup.h"
+#include "znode/tree.h"
 
 namespace paddock::history {
 namespace {
@@ -46,7 +47,10 @@ class Responder {
 
   Result<Response> run() {
     describe_reach();
-    const auto location = locate(timeline_, reach_, query_);
+    // Whatever the history still has of the time since that point is useful.
+    const auto location = query_.task == PastTask::last_acls
+                              ? Location{PastReach::reached, std::max(query_.at, reach_.first)}
+                              : locate(timeline_, reach_, query_);
     if (!location.ok()) return location.fault();
     answer_.zxid = location->zxid.value;
     if (location->reach != PastReach::reached) {
@@ -100,6 +104,8 @@ class Responder {
         return list_subtree();
       case PastTask::onward:
         return stream(point);
+      case PastTask::last_acls:
+        return list_last_acls(point);
       case PastTask::locate:
       case PastTask::purge:
         break;
@@ -211,6 +217,31 @@ class Responder {
   }
 
   // --- Changes
+
+  // Beyond kAnswerBytes, further ACLs are reported as hidden, which a client takes for protection.
+  Status list_last_acls(Zxid point) {
+    const znode::Identities nobody;
+    const Viewer stranger(nobody, viewer_.options());
+    std::set<std::pair<size_t, std::string>> reported;  // a hidden ACL is empty here
+    return each_deletion(timeline_, query_.paths, point, [&](size_t path, const Image& image) {
+      const auto kind =
+          znode::kind_of_owner(image.stat.ephemeral_owner, znode::owner_rules(viewer_.options()));
+      if (kind == znode::NodeKind::ephemeral || stranger.permissions(image.acl).may_read) return;
+      const Permissions permissions = viewer_.permissions(image.acl);
+      std::pair<size_t, std::string> entry{path, image.acl};
+      if (reported.contains(entry)) return;
+      const bool is_shown = permissions.may_read && bytes_ <= kAnswerBytes;
+      if (!is_shown) entry.second.clear();
+      if (!reported.insert(entry).second) return;
+      client::PastChange& change = answer_.changes.items.emplace_back();
+      change.path = storage_.keep(query_.paths[path]);
+      change.before.presence =
+          static_cast<int32_t>(is_shown ? client::Presence::present : client::Presence::hidden);
+      if (is_shown) change.before.acl = storage_.acl(entry.second, permissions.may_administer);
+      change.before.acl_is_whole = is_shown && permissions.may_administer;
+      bytes_ += jute::encoded_size(change) + entry.second.size();
+    });
+  }
 
   Zxid newest_wanted() const {
     return query_.before == Zxid{} ? query_.now : std::min(query_.now, Zxid{query_.before.value - 1});

@@ -175,8 +175,15 @@ class Situations(ReadersCase):
         self.admin(*plain, "stat", "/copy/password", code=1)
         self.admin(*plain, "cp", "-r", "backup:saved:/web/config", "json:f")
         self.assertEqual(stat.S_IMODE((self.directory / "f").stat().st_mode), 0o600)
-        self.admin(*plain, "cp", "-r", "--add-readers", "backup:saved:/web", "/web")
+        for scope in ((), ("--subtree", "/web")):
+            self.assertIn("Set paddock.isolation=true, or add --add-readers", self.admin(*plain, "restore", "--yes", "--from", "saved", *scope, code=1))
+            self.admin(*plain, "stat", "/web", code=1)
+        self.admin(*plain, "restore", "--yes", "--from", "saved", "--subtree", "/public")
+        self.admin(*plain, "restore", "--yes", "--from", "saved", "--add-readers")
         self.admin(*plain, "backup", "open")
+        self.admin(*plain, "create", "/only-here")
+        self.admin(*plain, "backup", "open")
+        self.admin("restore", "--from", "open", code=1)
         self.admin(*plain, "cp", "-r", "backup:open:/web/config", "/copy")
 
     def test_a_mirror_that_skips_a_node_for_its_readers_deletes_nothing(self):
@@ -217,6 +224,31 @@ class Situations(ReadersCase):
         self.admin(*plain, "stat", "/app", code=1)
         self.admin(*restore, "--add-readers")
         self.assertEqual(self.out(*plain, "get", "/app/key"), "value-3\n")
+
+    def test_protection_counts_after_an_earlier_restore_and_behind_later_nodes_of_the_path(self):
+        for number, earlier in enumerate((("--missing", "/public/a"), ("--from", "saved1"))):
+            self.admin("backup", f"saved{number}")
+            self.admin("delete", "/public/a")
+            self.admin("restore", "--yes", *earlier)
+            self.admin("setAcl", "/public/a", ":".join((*GATES["web"][0][1:], "cdrwa")))
+            self.out(*SUPER, text="delete /public/a\ncreate /public/a\nset /public/a x\n" * 30)
+            for login, scope in itertools.product((SUPER, ()), ((), ("--subtree", "/public"))):
+                code, _, err = self.run_shell(*login, "restore", "--yes", "--from", f"saved{number}", *scope)
+                self.assertEqual((code, "--add-readers" in err), (1, True), err)
+                self.assertEqual(self.out("get", "/public/a"), "x\n")
+            self.admin("restore", "--yes", "--add-readers", "--from", f"saved{number}", "--subtree", "/public")
+            self.assertEqual(self.out("get", "/public/a"), "value-2\n")
+
+    def test_a_whole_restore_without_a_login_judges_a_node_by_its_last_acl(self):
+        self.trees.put("/public", {"/b": b"", "/c": b""})
+        self.admin("backup", "saved")
+        self.trees.each("setData", [set_body(path, b"new") for path in ("/public/c", "/web/config")])
+        self.set_acl(["/public/a", "/public/b", "/public/c"], acl_of("web"))
+        self.set_acl(["/public/b", "/public/c"], OPEN_ACL)
+        self.out(*SUPER, text="delete /public/a\ndelete /public/b\n")
+        code, _, err = self.run_shell("restore", "--yes", "--from", "saved")
+        self.assertEqual(code, 1, err)
+        self.assertIn("+ /public/a; it has been protected since; adds readers\n+ /public/b\n~ /public/c\n~ /web/config\n", err)
 
     def test_a_deleted_node_is_not_opened_after_its_parent_was_protected(self):
         point = hex(self.trees.last_zxid)

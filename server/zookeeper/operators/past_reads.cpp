@@ -30,7 +30,7 @@ bool is_path_of_node(std::string_view path) {
 bool is_well_formed(const client::PastRequest& request) {
   const client::PastOptions options = request.options.value_or(client::PastOptions{});
   const auto task = static_cast<PastTask>(request.task);
-  return ((task >= PastTask::nodes && task <= PastTask::purge) || task == history::kReadClockTask) &&
+  return ((task >= PastTask::nodes && task <= PastTask::last_acls) || task == history::kReadClockTask) &&
          !request.paths.empty() && request.paths.size() <= client::kMostPastPaths &&
          request.data_bytes >= 0 && request.at_zxid >= 0 && request.at_ms >= 0 && request.before_zxid >= 0 &&
          options.most_changes >= 0 && options.skip_changes >= 0;

@@ -95,10 +95,10 @@ const std::map<OpCode, Requests::Generator>& Requests::opcodes() {
 }
 
 const std::vector<PastTask>& Requests::history_tasks() {
-  static const std::vector tasks = {PastTask::nodes,    PastTask::children,     PastTask::changes,
-                                    PastTask::names,    PastTask::moves,        PastTask::onward,
-                                    PastTask::families, PastTask::locate,       PastTask::subtree,
-                                    PastTask::purge,    history::kReadClockTask};
+  static const std::vector tasks = {PastTask::nodes,    PastTask::children,  PastTask::changes,
+                                    PastTask::names,    PastTask::moves,     PastTask::onward,
+                                    PastTask::families, PastTask::locate,    PastTask::subtree,
+                                    PastTask::purge,    PastTask::last_acls, history::kReadClockTask};
   return tasks;
 }
 

@@ -212,6 +212,35 @@ TEST_CASE("a client that the last ACL of a deleted node names reads it below an 
   CHECK(world.ask(PastTask::changes, "/apps/ann", {}).answer.changes.size() == 3);
 }
 
+TEST_CASE("the last ACLs of a path cover all its later nodes, and hide those that exclude the client") {
+  World world;
+  world.create("/a", "", only("earlier"));
+  world.remove("/a");
+  const Zxid at = world.create("/a", "");
+  for (const char* name : {"ann", "ann", "bob", "eve"}) {
+    world.set_acl("/a", only(name));
+    world.remove("/a");
+    world.create("/a", "");
+  }
+  world.set_acl("/a", only("reopened"));
+  world.set_acl("/a", kOpen);
+  world.remove("/a");
+  world.create("/a", "", only("ephemeral"), true);
+  world.remove("/a");
+  world.create("/a", "", only("live"));
+  if (GENERATE(false, true)) world.write_files();
+  const auto seen_by = [&](const char* name) {
+    const Told told = world.ask(PastTask::last_acls, "/a", at, user(name));
+    std::string text;
+    for (const client::PastChange& change : told.answer.changes)
+      text += change.before.acl.empty() ? "? " : change.before.acl.items[0].id.id.str() + " ";
+    return text;
+  };
+  CHECK(seen_by("ann") == "ann ? ");
+  CHECK(seen_by("bob") == "? bob ");
+  for (const char* name : {"earlier", "reopened", "ephemeral", "live"}) CHECK(seen_by(name) == "? ");
+}
+
 TEST_CASE("the right to list one node tells no child of another node in the same question") {
   World world;
   for (const char* path : {"/open", "/open/a", "/closed"}) world.create(path, "");

@@ -36,7 +36,6 @@ ExitCode download_backup(Shell& shell, AdminPort& port, BackupFolder* folder, tr
   if (const Status whole = tree.finish(); !whole.ok())
     return shell.fail(ExitCode::refused, whole.fault().message);
   if (is_storing()) note(cutter.finish());
-  if (is_storing() && port.is_isolated()) note(folder->mark_isolated());
   download.backup.nodes = tree.nodes();
   if (port.may_be_stale())
     shell.complain("The server has reached no quorum, so this backup can lack the latest writes");

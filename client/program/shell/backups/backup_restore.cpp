@@ -12,8 +12,10 @@
 #include "client/program/shell/backups/admin_discovery.h"
 #include "client/program/shell/backups/backup_choice.h"
 #include "client/program/shell/backups/backup_download.h"
+#include "client/program/shell/backups/backup_subtree.h"
 #include "client/program/shell/backups/flags.h"
 #include "client/program/shell/commands/consent.h"
+#include "client/program/shell/input/interrupt.h"
 #include "client/program/shell/output/json_forms.h"
 #include "client/program/shell/output/progress.h"
 #include "client/program/shell/trees/later_protection.h"
@@ -27,6 +29,7 @@ namespace paddock::client::shell {
 namespace {
 
 constexpr size_t kPathsShown = 20;  // of each kind
+constexpr const char* kAddsReaders = "; adds readers";
 
 enum class RestoreScope { all, znodes, etcd };
 
@@ -184,10 +187,11 @@ class RestoreFromBackup {
       const std::vector<OwnedAcl>&from = step.present->acl, &to = step.wanted->acl;
       if (from == to || from.empty() || to.empty()) return;
       const bool opens = tree::adds_readers(from, to);
-      changes.acl_changes[step.path()] = tree::acl_change_text(from, to) + (opens ? "; adds readers" : "");
+      changes.acl_changes[step.path()] = tree::acl_change_text(from, to) + (opens ? kAddsReaders : "");
       if (opens) changes.opened.add(step.path());
     });
     if (scope_ != RestoreScope::etcd) add_deleted_acls(changes);
+    if (interrupt::requested()) return shell_.interrupted();
     if (scope_ == RestoreScope::znodes) changes_->replaces_etcd = false;
     if (scope_ == RestoreScope::etcd) changes_ = RestoreForecast{{}, {}, {}, changes_->replaces_etcd};
     return ExitCode::ok;
@@ -196,39 +200,38 @@ class RestoreFromBackup {
   // Only the change history knows that a node was protected before its deletion. A restore must not depend on
   // it, because the client port may be unknown or refuse this login.
   void add_deleted_acls(RestoreForecast& changes) {
-    std::vector<std::string> paths = changes.created;
-    std::ranges::copy_if(changes.changed, std::back_inserter(paths),
-                         [&](const std::string& path) { return !changes.acl_changes.contains(path); });
+    std::vector<std::string_view> paths;
+    std::ranges::merge(changes.created, changes.changed, std::back_inserter(paths), tree::tree_less);
     cli::Target target = shell_.options();
     if (paths.empty() || port_.client_ports().empty() || !target.take_digest(arguments_)) return;
     target.connection.is_operator = true;
     Connection zk({port_.client_ports(), ""}, target.connection, [](const Event&) {});
     if (!zk.wait_connected()) return;
-    for (const auto& [path, last] : last_versions(zk, choice_.backup().zxid, paths)) {
-      const std::vector<OwnedAcl> acl = wanted_acl(path);
-      if (last.presence == Presence::hidden && !last.purged) {
-        if (!was_public(path)) continue;
-        changes.acl_changes[path] = "it has been protected since; adds readers";
-      } else {
-        // Masked digests differ from all others.
-        if (!tree::adds_readers(last.acl, acl) || (!last.acl_is_whole && tree::is_protected(acl))) continue;
-        changes.acl_changes[path] = tree::acl_change_text(last.acl, acl) + "; adds readers";
+    for (size_t first = 0; first < paths.size(); first += tree::kBatchNodes) {
+      tree::Nodes nodes;
+      for (size_t i = first; i < std::min(paths.size(), first + tree::kBatchNodes); ++i)
+        nodes.push_back({.path = std::string(paths[i]), .acl = wanted_acl(paths[i])});
+      if (add_last_acls(zk, "", choice_.backup().zxid, nodes).has_value()) {
+        return shell_.complain(
+            "Warning: the change history does not respond, so the last ACLs of deleted nodes are not "
+            "checked");
       }
-      changes.opened.add(path);
+      for (const tree::Node& node : nodes) {
+        if (node.guard.empty()) continue;
+        std::string& text = changes.acl_changes[node.path];
+        if (text.ends_with(kAddsReaders)) continue;
+        if (!text.empty()) text += "; ";
+        text += node.guard == std::vector{world_acl(0)} ? "it has been protected since"
+                                                        : tree::acl_change_text(node.guard, node.acl);
+        text += kAddsReaders;
+        changes.opened.add(node.path);
+      }
     }
   }
 
   std::vector<OwnedAcl> wanted_acl(std::string_view path) {
     const auto index = wanted_.find(path);
     return index ? wanted_.at(*index).acl : std::vector<OwnedAcl>();
-  }
-
-  // Otherwise the history may hide the node although no ACL has changed.
-  bool was_public(std::string_view path) {
-    for (; !port_.is_isolated() && !tree::is_protected(wanted_acl(path)); path = parent_path(path)) {
-      if (path == "/") return true;
-    }
-    return false;
   }
 
   // Clients may never stop writing, so the user is asked a second time at most.
@@ -245,8 +248,21 @@ class RestoreFromBackup {
     return confirm();
   }
 
+  // Whether a protected top-level node of the backup has a child.
+  bool has_gates() {
+    for (size_t i = 0; i < wanted_.size(); ++i) {
+      const std::string_view parent = parent_path(wanted_.path(i));
+      if (parent != "/" && parent == tree::top_level_of(parent) && tree::is_protected(wanted_acl(parent)))
+        return true;
+    }
+    return false;
+  }
+
   ExitCode check_readers() {
-    if (!changes_ || changes_->opened.count == 0 || arguments_.has(kAddReadersFlag.name)) return ExitCode::ok;
+    if (!changes_ || arguments_.has(kAddReadersFlag.name)) return ExitCode::ok;
+    if (scope_ != RestoreScope::etcd && folder_.is_isolated() && !port_.is_isolated() && has_gates())
+      return refuse_without_isolation(shell_);
+    if (changes_->opened.count == 0) return ExitCode::ok;
     return shell_.fail(
         ExitCode::refused,
         fmt::format("The backup's ACLs let more clients read {}. Nothing was changed. To restore "

@@ -8,6 +8,7 @@
 #include "client/program/shell/backups/backup_choice.h"
 #include "client/program/shell/backups/flags.h"
 #include "client/program/shell/input/interrupt.h"
+#include "client/program/shell/trees/endpoint.h"
 #include "client/program/shell/trees/subtree.h"
 #include "client/program/shell/trees/subtree_restore.h"
 #include "client/program/shell/trees/zk_past.h"
@@ -31,6 +32,7 @@ class BackupSubtree {
                               " is a file; name the directory that 'paddock backup' wrote to");
   }
   const BackupChoice& choice() const { return choice_; }
+  bool is_isolated() const { return folder_.is_isolated(); }
 
   // After read(), for a path at or above its root.
   const std::vector<OwnedAcl>& acl_of(std::string_view path) { return ancestor_acls_[std::string(path)]; }
@@ -175,6 +177,15 @@ tree::Source backup_source(Shell& shell, const Place& place) {
   };
 }
 
+ExitCode refuse_without_isolation(Shell& shell) {
+  return shell.fail(
+      ExitCode::refused,
+      fmt::format(
+          "These backups come from servers with isolation, and this server reports none, so more clients "
+          "could read the nodes. Nothing was changed. Set paddock.isolation=true, or add {}",
+          kAddReadersFlag.name));
+}
+
 ExitCode restore_subtree_from_backup(Shell& shell, const Arguments& arguments) {
   if (const ExitCode code = check_subtree_arguments(shell, arguments); code != ExitCode::ok) return code;
   SubtreeRestore restore{.root = shell.resolve(arguments.text(kSubtreeFlag.name)), .is_from_history = false};
@@ -196,7 +207,14 @@ ExitCode restore_subtree_from_backup(Shell& shell, const Arguments& arguments) {
       node.path = tree::path_in(restore.root, tree::path_below(stored_root, node.path));
       raiser.add(std::move(node));
     });
-    return read == ExitCode::ok ? report_error(shell, raiser.flush()) : read;
+    if (read != ExitCode::ok) return read;
+    // A restore of "/" covers all top-level nodes.
+    const bool has_gate =
+        stored_root == "/" || tree::is_protected(subtree.acl_of(tree::top_level_of(stored_root)));
+    if (has_gate && subtree.is_isolated() && !arguments.has(kAddReadersFlag.name) &&
+        !Endpoint(shell, {Place::Kind::here, "", "/"}).is_isolated().value_or(false))
+      return refuse_without_isolation(shell);
+    return report_error(shell, raiser.flush());
   };
   return restore_subtree(shell, arguments, restore);
 }

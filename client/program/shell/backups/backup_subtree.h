@@ -20,4 +20,7 @@ tree::Source backup_source(Shell& shell, const Place& place);
 // Requires: --from and --subtree are given.
 ExitCode restore_subtree_from_backup(Shell& shell, const Arguments& arguments);
 
+// For a restore from a directory with BackupFolder::is_isolated().
+ExitCode refuse_without_isolation(Shell& shell);
+
 }  // namespace paddock::client::shell

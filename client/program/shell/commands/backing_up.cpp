@@ -132,7 +132,9 @@ ExitCode take_backup(Shell& shell, AdminPort& port, BackupFolder& folder, Backup
         "docs/backup.md#copy-the-files-of-a-running-server");
   }
   if (code != ExitCode::ok || taken.write_fault) return code;
-  if (const Status added = folder.add(taken.backup); !added.ok()) {
+  Status added = port.is_isolated() ? folder.mark_isolated() : ok_status();
+  if (added.ok()) added = folder.add(taken.backup);
+  if (!added.ok()) {
     taken.write_fault = added.fault();
     folder.discard();
   }

@@ -1,9 +1,8 @@
 #include "client/program/shell/trees/later_protection.h"
 
-#include <unordered_map>
+#include <algorithm>
 #include <utility>
 
-#include "client/program/shell/input/interrupt.h"
 #include "client/program/shell/trees/subtree.h"
 #include "client/program/shell/trees/zk_past.h"
 #include "protocol/base/paths.h"
@@ -11,91 +10,45 @@
 namespace paddock::client::shell {
 namespace {
 
-// Finds the newest change of each node that existed at `zxid` and has a key in `nodes`, and erases that key.
-template <class Ask, class Value, class Take>
-ExitCode find_last_changes(const Ask& ask, int64_t zxid, const std::string& root,
-                           std::unordered_map<std::string_view, Value>& nodes, const Take& take) {
-  PastQuery query;
-  query.task = PastTask::subtree;
-  query.paths = {root};
-  query.data_bytes = 0;
-  // The newest changes come first, and the deletions are usually among them.
-  for (PastView page; !nodes.empty(); query.before_zxid = page.zxid) {
-    if (const ExitCode code = ask(query, page); code != ExitCode::ok) return code;
-    for (NodeChange& change : page.changes) {
-      const auto node = nodes.find(change.path);
-      if (node == nodes.end() || change.zxid <= zxid || change.before.presence == Presence::absent ||
-          change.before.stat.czxid > zxid)
-        continue;
-      take(node->second, change);
-      nodes.erase(node);
-    }
-    if (!page.more || page.zxid <= zxid) break;
+void take_last_acl(tree::Nodes& wanted, NodeChange& change) {
+  const auto node = std::ranges::lower_bound(wanted, change.path, tree::tree_less, &tree::Node::path);
+  if (node == wanted.end() || node->path != change.path || node->acl.empty() || !node->guard.empty()) return;
+  if (change.before.presence == Presence::present) {
+    if (tree::adds_readers(change.before.acl, node->acl)) node->guard = std::move(change.before.acl);
+  } else if (!tree::is_protected(node->acl)) {
+    node->guard = {world_acl(0)};
   }
-  return ExitCode::ok;
 }
 
 }  // namespace
 
-ExitCode add_last_acls(Shell& shell, int64_t zxid, const std::string& root,
-                       tree::ChangedNodes::Trees& trees) {
-  std::unordered_map<std::string_view, tree::Node*> deleted;
-  for (tree::Node& node : trees.wanted) {
-    if (node.later_changes > 0 && !node.is_ephemeral()) deleted.emplace(node.path, &node);
-  }
-  for (const tree::Node& node : trees.present) {
-    if (node.stat.czxid <= zxid) deleted.erase(node.path);
-  }
-  const auto ask = [&](const PastQuery& query, PastView& page) {
-    return interrupt::requested() ? shell.interrupted() : ask_past(shell, query, page);
-  };
-  return find_last_changes(ask, zxid, root, deleted, [](tree::Node* node, NodeChange& change) {
-    node->guard = std::move(change.before.acl);
-  });
-}
-
-std::map<std::string, NodeVersion> last_versions(Connection& zk, int64_t zxid,
-                                                 const std::vector<std::string>& paths) {
-  const auto ask = [&](const PastQuery& query, PastView& view) {
-    auto found = zk.call<PastView>([query](Client& client, Callback<PastView> done) {
+tree::Error add_last_acls(Connection& zk, const std::string& chroot, int64_t zxid, tree::Nodes& wanted) {
+  std::vector<std::string> paths;
+  paths.reserve(wanted.size());
+  for (const tree::Node& node : wanted) paths.push_back(node.path);
+  PastQuery query;
+  query.task = PastTask::last_acls;
+  query.at.zxid = zxid;
+  query.chroot = chroot;
+  // Isolation refuses a whole request for one of its top-level nodes, so then each gets its own.
+  bool is_split = false;
+  for (size_t first = 0; first < paths.size();) {
+    const std::string_view top = tree::top_level_of(paths[first]);
+    size_t most = is_split ? 1 : tree::kBatchNodes;
+    while (most < tree::kBatchNodes && first + most < paths.size() &&
+           tree::top_level_of(paths[first + most]) == top)
+      ++most;
+    query.paths = paths_at_once(paths, first, most);
+    auto view = zk.call<PastView>([query](Client& client, Callback<PastView> done) {
       client::ask_past(client, query, std::move(done));
     });
-    view = std::move(found.value);
-    return found ? ExitCode::ok : ExitCode::refused;
-  };
-  std::map<std::string, NodeVersion> versions;
-  std::unordered_map<std::string_view, const std::string*> changed;
-  std::string root;
-  for (size_t first = 0, most = kMostPastPaths; first < paths.size();) {
-    PastQuery query;
-    query.at.zxid = zxid;
-    query.paths = paths_at_once(paths, first, most);
-    PastView view;
-    if (ask(query, view) != ExitCode::ok) break;
-    if (view.reach == PastReach::too_old && view.oldest_zxid > zxid) {
-      zxid = view.oldest_zxid;
-      continue;
-    }
-    if (view.nodes.empty() || view.nodes.size() > query.paths.size()) break;
-    most = 2 * view.nodes.size();  // large values leave room for few nodes in a response
-    for (NodeVersion& version : view.nodes) {
-      const std::string& path = paths[first++];
-      if (version.presence == Presence::absent) continue;
-      version.data.reset();
-      const bool is_hidden = version.presence == Presence::hidden && !version.purged;
-      if (is_hidden || version.later_changes == 0) {
-        versions.emplace(path, std::move(version));
-        continue;
-      }
-      if (changed.empty()) root = path;
-      while (!is_at_or_below(path, root)) root.resize(parent_path(root).size());
-      changed.emplace(path, &path);
-    }
+    if (view.err == ErrorCode::bad_arguments) return {};  // the previous release lacks this task
+    if (!view && view.err != ErrorCode::no_auth) return tree::Failure{view.err, paths[first]};
+    if (!view && !std::exchange(is_split, true)) continue;
+    for (NodeChange& change : view.value.changes) take_last_acl(wanted, change);
+    first += query.paths.size();
   }
-  find_last_changes(ask, zxid, root, changed, [&](const std::string* path, NodeChange& change) {
-    if (change.after.presence == Presence::absent) versions.emplace(*path, std::move(change.before));
-  });
-  return versions;
+  return {};
 }
 
 std::vector<OwnedAcl> earlier_parent_acl(Shell& shell, int64_t zxid, const std::string& path) {

@@ -4,24 +4,20 @@
 // Limit: an ACL that only the change history knew is lost with that history.
 #pragma once
 
-#include <map>
 #include <string>
 #include <vector>
 
 #include "client/program/shell/shell.h"
-#include "client/program/tree/changed_nodes.h"
-#include "client/versions.h"
+#include "client/program/tree/node.h"
 
 namespace paddock::client::shell {
 
-// Sets Node::guard of each wanted node that was changed after `zxid`, and then deleted. It prints its error.
-ExitCode add_last_acls(Shell& shell, int64_t zxid, const std::string& root, tree::ChangedNodes::Trees& trees);
-
-// For the nodes that were at `paths` at `zxid`: their last versions, without data, unless they were changed
-// and still exist. A version is hidden if `zk` may not read it. It omits what the history lacks, and prints
-// nothing.
-std::map<std::string, NodeVersion> last_versions(Connection& zk, int64_t zxid,
-                                                 const std::vector<std::string>& paths);
+// Sets Node::guard of each wanted node whose path was deleted after `zxid` with an ACL of fewer readers. Any
+// node of that path counts, because an earlier restore may have put the value there. An ACL that `zk` may not
+// see has no readers. Paths that isolation hides from `zk` are skipped.
+//
+// Requires: the server is Paddock, and `wanted` is in tree order. `chroot` is that of `zk`.
+tree::Error add_last_acls(Connection& zk, const std::string& chroot, int64_t zxid, tree::Nodes& wanted);
 
 // Empty if the history does not reveal it.
 std::vector<OwnedAcl> earlier_parent_acl(Shell& shell, int64_t zxid, const std::string& path);

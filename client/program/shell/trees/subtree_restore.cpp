@@ -38,7 +38,8 @@ ExitCode probe_history(Shell& shell, const std::string& root, std::optional<int6
 }
 
 // Only the history reveals the types of nodes, and reads them all at one zxid.
-ExitCode read_both_trees(Shell& shell, const SubtreeRestore& restore, tree::ChangedNodes& changed) {
+ExitCode read_both_trees(Shell& shell, const SubtreeRestore& restore, tree::ChangedNodes& changed,
+                         bool& has_history) {
   TreeSession session(shell.zk());
   // A server that lags would make damaged nodes look intact.
   ExitCode code = report_error(shell, tree::sync(session));
@@ -51,6 +52,7 @@ ExitCode read_both_trees(Shell& shell, const SubtreeRestore& restore, tree::Chan
     code = probe_history(shell, restore.root, zxid);
   }
   if (code != ExitCode::ok) return code;
+  has_history = zxid.has_value();
   if (zxid) {
     code = stream_tree_at(shell, *zxid, restore.root,
                           [&](tree::Node&& node) { changed.add_present(std::move(node)); });
@@ -64,14 +66,15 @@ ExitCode read_both_trees(Shell& shell, const SubtreeRestore& restore, tree::Chan
                         tree::read_tree(session, restore.root, {.acls = true, .allows_hidden = true}, add));
   }
   if (code != ExitCode::ok) return code;
-  return restore.read_wanted(zxid.has_value(),
-                             [&](tree::Node&& node) { changed.add_wanted(std::move(node)); });
+  return restore.read_wanted(has_history, [&](tree::Node&& node) { changed.add_wanted(std::move(node)); });
 }
 
 ExitCode read_changed_nodes(Shell& shell, const SubtreeRestore& restore, tree::ChangedNodes::Trees& trees) {
   const std::string& root = restore.root;
   tree::ChangedNodes changed;
-  if (const ExitCode code = read_both_trees(shell, restore, changed); code != ExitCode::ok) return code;
+  bool has_history = false;
+  if (const ExitCode code = read_both_trees(shell, restore, changed, has_history); code != ExitCode::ok)
+    return code;
   const bool is_absent = changed.present_count() == 0;
   trees = std::move(changed).finish();
   if (restore.needs_persistent_root && !trees.wanted.empty() && trees.wanted.front().is_ephemeral())
@@ -82,7 +85,8 @@ ExitCode read_changed_nodes(Shell& shell, const SubtreeRestore& restore, tree::C
     shell.complain(fmt::format("The parent of {} is also missing: restore it, or create it first", root));
     return shell.refuse(ErrorCode::no_node, parent);
   }
-  return ExitCode::ok;
+  if (!has_history) return ExitCode::ok;
+  return report_error(shell, add_last_acls(shell.zk(), chroot_of(shell), restore.zxid, trees.wanted));
 }
 
 // Numbers matter only where there were sequential nodes, which only the history knows.
@@ -218,8 +222,6 @@ ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const Subtree
   policy.may_add_readers = arguments.has(kAddReadersFlag.name);
   policy.has_newly_protected_parent =
       trees.present.empty() && is_parent_protected_since(shell, root, restore.parent_acl());
-  if (const ExitCode code = add_last_acls(shell, restore.zxid, root, trees); code != ExitCode::ok)
-    return code;
   tree::Plan plan = tree::make_plan(trees.wanted, trees.present, policy);
   if (restore.is_from_history) {
     if (const ExitCode code = drop_idle_counters(shell, plan); code != ExitCode::ok) return code;
