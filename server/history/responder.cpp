@@ -218,7 +218,7 @@ class Responder {
 
   // --- Changes
 
-  // Beyond kAnswerBytes, further ACLs are reported as hidden, which a client takes for protection.
+  // Beyond kAnswerBytes, further ACLs are reported as hidden.
   Status list_last_acls(Zxid point) {
     const znode::Identities nobody;
     const Viewer stranger(nobody, viewer_.options());

@@ -216,7 +216,7 @@ class Situations(ReadersCase):
         self.out(*plain, text=f"setAcl /app/key {web}\nsetAcl /again {web}\nset /app/open x\nset /other x\n")
         self.out(*plain, *SUPER, text="deleteall /app\ndelete /again\ncreate /again\n")
         restore = (*plain, "restore", "--yes", "--from", "saved")
-        for login, reason in ((SUPER, "ACL digest:web:cdrwa -> world:anyone:cdrwa"), ((), "it has been protected since")):
+        for login, reason in ((SUPER, "deleted since; ACL digest:web:cdrwa -> world:anyone:cdrwa"), ((), "it has been protected since")):
             code, _, err = self.run_shell(*login, *restore)
             self.assertEqual(code, 1, err)
             self.assertIn(f"+ /app\n+ /app/key; {reason}; adds readers\n+ /app/open\n~ /again; {reason}; adds readers\n~ /other\n", err)

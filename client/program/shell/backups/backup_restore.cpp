@@ -221,8 +221,9 @@ class RestoreFromBackup {
         std::string& text = changes.acl_changes[node.path];
         if (text.ends_with(kAddsReaders)) continue;
         if (!text.empty()) text += "; ";
-        text += node.guard == std::vector{world_acl(0)} ? "it has been protected since"
-                                                        : tree::acl_change_text(node.guard, node.acl);
+        text += node.guard == std::vector{world_acl(0)}
+                    ? "it has been protected since"
+                    : "deleted since; " + tree::acl_change_text(node.guard, node.acl);
         text += kAddsReaders;
         changes.opened.add(node.path);
       }

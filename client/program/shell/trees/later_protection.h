@@ -14,7 +14,8 @@ namespace paddock::client::shell {
 
 // Sets Node::guard of each wanted node whose path was deleted after `zxid` with an ACL of fewer readers. Any
 // node of that path counts, because an earlier restore may have put the value there. An ACL that `zk` may not
-// see has no readers. Paths that isolation hides from `zk` are skipped.
+// see cannot be compared, so it guards only a node that everybody could read. Paths that isolation hides from
+// `zk` are skipped.
 //
 // Requires: the server is Paddock, and `wanted` is in tree order. `chroot` is that of `zk`.
 tree::Error add_last_acls(Connection& zk, const std::string& chroot, int64_t zxid, tree::Nodes& wanted);
