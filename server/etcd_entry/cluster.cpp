@@ -206,7 +206,8 @@ Cluster lone_cluster(const Cluster& source, int64_t id, int64_t version) {
 // False for etcd's default URL and for the port 0, at which no other host can have reached the member.
 bool has_chosen_address(const Cluster& stored) {
   const std::vector<zab::Address> own = stored.own_server().value_or(zab::Member{}).quorum;
-  return !own.empty() && own.front().port != 0 && own != std::vector<zab::Address>{{"localhost", 2380}};
+  const std::vector<zab::Address> by_default{{"localhost", 2380}};
+  return !own.empty() && own.front().port != 0 && own != by_default;
 }
 
 Result<Cluster> forced_cluster(const Flags& flags, const Result<Cluster>& wanted,

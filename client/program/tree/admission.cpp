@@ -117,8 +117,10 @@ Error Admission::choose_derived(const std::string& path) {
     }
   }
   std::string existing = path;
-  while (existing != "/" && session_.send({{OpCode::exists, existing}})[0].err == ErrorCode::no_node)
+  while (existing != "/") {
+    if (session_.send({{OpCode::exists, existing}})[0].err != ErrorCode::no_node) break;
     existing = std::string(parent_path(existing));
+  }
   const std::string scratch = join_path(existing, "paddock-" + make_guid());
   std::vector<Request> probes;
   probes.reserve(candidates.size() + 1);

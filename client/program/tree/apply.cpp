@@ -420,8 +420,8 @@ class Writer {
     if (bytes < refused_bytes_ && !just_fits && !task.starts_empty) {
       Error error = send(OpCode::create, {&task});
       if (!error) accepted_bytes_ = bytes;
-      if (!error || error->err != ErrorCode::connection_loss ||
-          session_.send({{OpCode::sync, "/"}, {OpCode::exists, task.path()}})[1].err != ErrorCode::no_node)
+      if (!error || error->err != ErrorCode::connection_loss) return error;
+      if (session_.send({{OpCode::sync, "/"}, {OpCode::exists, task.path()}})[1].err != ErrorCode::no_node)
         return error;
       refused_bytes_ = bytes;
     }
