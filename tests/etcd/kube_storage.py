@@ -1,5 +1,5 @@
-#!/usr/bin/python3
-"""The storage layer of Kubernetes 1.37, which lists with RangeStream. tests/etcd/kubernetes_storage is its program.
+#!/usr/bin/env python3
+"""The storage layer of Kubernetes 1.38, which lists with RangeStream. tests/etcd/kubernetes_storage is its program.
 
   kube_storage.py PADDOCKD [--directory DIR] [test names]
 """

@@ -21,7 +21,7 @@ from .servers import free_port
 
 TOP = Path(__file__).resolve().parents[2]
 ETCD = "etcd"  # in place of the path of a paddockd: the reference server
-ETCD_VERSION = "3.7.4"
+ETCD_VERSION = "3.7.5"
 PATIENT = {"paddock.etcd.requestTimeoutMs": 60000}  # settings for a test that must pass on a machine that stalls
 SKIPPED = 77
 
