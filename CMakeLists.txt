@@ -1,16 +1,12 @@
-cmake_minimum_required(VERSION 3.25)
-include(scripts/cmake/PaddockCompiler.cmake)
+cmake_minimum_required(VERSION 4.4)
 if(PADDOCK_WHEEL)  # set by client/python/pyproject.toml
   include(scripts/cmake/PaddockWheel.cmake)
   paddock_wheel_require_compiler()
 endif()
 project(paddock VERSION 0.8.0 LANGUAGES CXX)
 
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 NEW)  # find Boost by its own package configuration
-endif()
-
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/scripts/cmake")
+include(PaddockCompiler)    # the oldest compilers
 include(PaddockSources)     # paddock_sources(): a room's files
 if(NOT PROJECT_IS_TOP_LEVEL)
   include(PaddockEmbedded)  # the client alone, for another project

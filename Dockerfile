@@ -1,6 +1,8 @@
 # An image that takes the place of ZooKeeper's official one, or of etcd's: docker build -t paddock .
 # docs/kubernetes.md says what it understands.
-FROM debian:12 AS build
+# Debian 12, whose compiler builds the packages, with the Python and CMake that it lacks.
+FROM python:3.15-bookworm AS build
+RUN pip install 'cmake>=4.4'
 COPY . /paddock
 WORKDIR /paddock
 ENV PADDOCK_TESTS=OFF PADDOCK_SITE=OFF

@@ -7,13 +7,13 @@ channels:
 dependencies:
   # Tools
   - binutils
-  - cmake >=3.25
-  - gcc >=12
-  - gxx >=12
+  - cmake >=4.4
+  - gcc >=16
+  - gxx >=16
   - git
   - ninja
   - ccache
-  - python >=3.11,<3.14
+  - python >=3.15
   - pip
   # Libraries
   - cyrus-sasl
@@ -35,8 +35,4 @@ dependencies:
   - zlib
   # Tests
   - catch2
-  - kazoo
   - pkg-config
-  - pytest
-  - pytest-xdist
-  - pyyaml

@@ -115,7 +115,7 @@ endforeach()
 
 # These tests expect the exact responses of Debian 12's ZooKeeper 3.8.0 to malformed requests. Later distributions have 3.9.
 file(GLOB newer_zookeeper /usr/share/java/zookeeper-3.9*.jar)
-if(newer_zookeeper AND PADDOCK_PYTHON AND NOT PADDOCK_SANITIZE AND CMAKE_VERSION VERSION_GREATER_EQUAL 3.28)
+if(newer_zookeeper AND PADDOCK_PYTHON AND NOT PADDOCK_SANITIZE)
   set_tests_properties(differential differential_self differential_ensemble java_log_replay java_log_replay_self
     DIRECTORY compat PROPERTIES DISABLED ON)
 endif()
@@ -136,7 +136,7 @@ if(PADDOCK_PYTHON)
   set(tidy "${online}" ${PADDOCK_PYTHON} "${runner}/lint.py" --skip-missing --tidy)
   paddock_add_test(NAME new_files_tidy COMMAND ${tidy})
   paddock_add_test(NAME changed_files_tidy COMMAND ${tidy} --since ${PADDOCK_PREVIOUS_RELEASE})
-  # A checkout is built with clang, and the packages with the system's default compiler.
+  # The packages are built with the distribution's compiler, which is older than a checkout's.
   paddock_add_test(NAME default_compiler COMMAND ${PADDOCK_PYTHON} "${runner}/warnings_check.py")
   # Each of these runs as many compilers as the memory allows.
   set_tests_properties(new_files_tidy changed_files_tidy default_compiler PROPERTIES LABELS unit PROCESSORS 2 TIMEOUT 14400

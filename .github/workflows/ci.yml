@@ -18,11 +18,16 @@ jobs:
       # The tests create namespaces and mounts. --init reaps the servers that they leave to the first process.
       options: --privileged --init --sysctl net.ipv6.conf.lo.disable_ipv6=0
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # clang-tidy checks the files that differ from the previous release
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/install-toolchain --ci
       - run: .ci/run
       - if: startsWith(github.ref, 'refs/tags/')
         run: PADDOCK_SITE=ON scripts/package

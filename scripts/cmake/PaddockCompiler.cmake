@@ -1,17 +1,10 @@
-# Chooses clang 14 for the quick build of a checkout, because it compiles faster than g++. Include this file before project().
+# Refuses a compiler that is too old. Include this file after project().
 #
-# CXX, CMAKE_CXX_COMPILER, a toolchain file and an existing build directory take precedence. clang must be in the directory of the
-# default compiler, so a conda environment keeps its own. Other versions of clang are not tested.
-if(NOT PADDOCK_QUICK_BUILD OR CMAKE_CXX_COMPILER OR CMAKE_TOOLCHAIN_FILE OR NOT "$ENV{CXX}$ENV{CMAKE_TOOLCHAIN_FILE}" STREQUAL "")
-  return()
+# The packages must run with the libstdc++ of the distribution, so their presets use its compiler, whatever the version.
+set(oldest_compiler_GNU 16)
+set(oldest_compiler_Clang 22)
+if(NOT PADDOCK_DISTRIBUTION_COMPILER AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_compiler_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "Paddock needs GCC ${oldest_compiler_GNU} or clang ${oldest_compiler_Clang}, or a later version, but "
+    "${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}. Set CXX to a newer compiler, or use the conda environment in "
+    "conf/environment.yml (docs/installing.md). If ${CMAKE_BINARY_DIR} has been built before, delete it first.")
 endif()
-
-block()
-  find_program(default_compiler NAMES c++ g++ NAMES_PER_DIR NO_CACHE)
-  cmake_path(REPLACE_FILENAME default_compiler clang++-14 OUTPUT_VARIABLE clang)
-  # clang takes the newest libstdc++ of the machine, and version 14 cannot parse all of a later one than 12.
-  execute_process(COMMAND "${clang}" -std=c++20 -E -dM -include version -x c++ /dev/null OUTPUT_VARIABLE macros ERROR_QUIET)
-  if(macros MATCHES "#define _GLIBCXX_RELEASE 12\n")
-    set(CMAKE_CXX_COMPILER "${clang}" CACHE FILEPATH "The C++ compiler")
-  endif()
-endblock()

@@ -50,8 +50,8 @@ function(paddock_embedded target)
     set_source_files_properties(${sources} PROPERTIES UNITY_GROUP "${room}")
   endforeach()
   set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP CXX_EXTENSIONS OFF
-    POSITION_INDEPENDENT_CODE ON)
-  target_compile_features(${target} PUBLIC cxx_std_20)
+    CXX_SCAN_FOR_MODULES OFF POSITION_INDEPENDENT_CODE ON)
+  target_compile_features(${target} PRIVATE cxx_std_23 INTERFACE cxx_std_20)
   paddock_embedded_options(${target})
 endfunction()
 

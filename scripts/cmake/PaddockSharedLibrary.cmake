@@ -11,9 +11,9 @@ function(paddock_shared_library)
   target_link_libraries(paddock_shared PRIVATE ${ARGN})
   target_include_directories(paddock_shared INTERFACE "$<BUILD_INTERFACE:${folder}/headers>")
   target_include_directories(paddock_shared BEFORE PRIVATE "${folder}/headers")
-  target_compile_features(paddock_shared PUBLIC cxx_std_20)
+  target_compile_features(paddock_shared PRIVATE cxx_std_23 INTERFACE cxx_std_20)
   set_target_properties(paddock_shared PROPERTIES OUTPUT_NAME paddock EXPORT_NAME paddock SOVERSION ${PADDOCK_SOVERSION}
-    DEFINE_SYMBOL "" CXX_EXTENSIONS OFF UNITY_BUILD_BATCH_SIZE 0 LINK_DEPENDS "${folder}/exports.map")
+    DEFINE_SYMBOL "" CXX_EXTENSIONS OFF CXX_SCAN_FOR_MODULES OFF UNITY_BUILD_BATCH_SIZE 0 LINK_DEPENDS "${folder}/exports.map")
   set_source_files_properties("${folder}/format_impl.cpp" PROPERTIES
     SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "-O0;-U_FORTIFY_SOURCE")
   # nodelete: a detached thread of the client may outlive dlclose().

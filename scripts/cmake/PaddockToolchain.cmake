@@ -1,5 +1,6 @@
 # Language level, warnings, sanitizers and the compiler cache, the same for every target.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # the project has no modules, and a scan preprocesses every file again
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -55,17 +56,12 @@ set(PADDOCK_SANITIZE "" CACHE STRING "Value of -fsanitize=, empty for none")
 if(PADDOCK_SANITIZE)
   add_compile_options(-fsanitize=${PADDOCK_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${PADDOCK_SANITIZE})
-  if(PADDOCK_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    add_compile_options(-fsanitize-address-use-after-return=always)  # clang 14 leaves this check off
-  endif()
   if(PADDOCK_FUZZ)
     add_compile_options(-fsanitize=fuzzer-no-link)  # counts what is reached; tests/fuzz links libFuzzer
   endif()
   # gcc 12 under -fsanitize=address takes the moves inside std::regex (Catch's main) for reads of nothing.
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-Wno-maybe-uninitialized)
-  elseif(PADDOCK_SANITIZE MATCHES "undefined")
-    add_compile_options(-fno-sanitize=function)  # clang 14 cannot assemble a coroutine with it
   endif()
 elseif(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   # What the sanitizers look for in the other builds ends the program here, as far as it is seen for little.
@@ -75,12 +71,6 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
     add_compile_options(-fcf-protection)
   endif()
   add_link_options(-Wl,-z,relro,-z,now)
-endif()
-
-# Most users compile their own programs with g++, whichever compiler has built the libraries. So do the tests that stand for them.
-cmake_path(REPLACE_FILENAME CMAKE_CXX_COMPILER g++ OUTPUT_VARIABLE PADDOCK_USER_COMPILER)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR NOT EXISTS "${PADDOCK_USER_COMPILER}")
-  set(PADDOCK_USER_COMPILER "${CMAKE_CXX_COMPILER}")
 endif()
 
 find_program(PADDOCK_CCACHE ccache)

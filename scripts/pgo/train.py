@@ -68,7 +68,7 @@ class Server:
     def address(self, port: str = "client") -> str:
         return f"{HOST}:{self.ports[port]}"
 
-    def configure(self, servers: Sequence["Server"], keys: Path, settings: dict[str, Word]) -> None:
+    def configure(self, servers: Sequence[Server], keys: Path, settings: dict[str, Word]) -> None:
         self.directory.mkdir(exist_ok=True)
         (self.directory / "myid").write_text(f"{self.number}\n")
         lines: dict[str, Word] = {

@@ -14,21 +14,18 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 DOCS = HERE.parents[1] / "docs"
 MANIFEST = ".site-files"
-# The parts of other projects in the site: their names for pip and for dpkg, and the files.
-BUNDLED = (("furo", "furo", "the page layout, its icons and _static/styles"),
-           ("Sphinx", "python3-sphinx", "the word stemmer in _static/language_data.js"),
-           ("Pygments", "python3-pygments", "the colors in _static/pygments.css"))
+# The parts of other projects in the site: their names for pip, and the files.
+BUNDLED = (("furo", "the page layout, its icons and _static/styles"),
+           ("Sphinx", "the word stemmer in _static/language_data.js"),
+           ("Pygments", "the colors in _static/pygments.css"))
 
 
-def license_text(distribution: str, debian_package: str) -> str:
+def license_text(distribution: str) -> str:
     for file in importlib.metadata.files(distribution) or ():
         if file.name.startswith("LICENSE") and file.parts[0].endswith("-info") and Path(str(file.locate())).is_file():
             return file.read_text()
-    for path in (Path("/usr/share/doc", debian_package, "copyright"), *Path("/usr/share/licenses", debian_package).glob("LICENSE*")):
-        if path.is_file():
-            return path.read_text(encoding="utf-8")
     sys.exit(f"scripts/site: the license of {distribution} is not installed, and the site must contain it. "
-             f"Reinstall {debian_package} with its documentation, or install {distribution} with pip.")
+             f"Install {distribution} with pip.")
 
 
 def make_self_contained(site: Path) -> None:
@@ -43,12 +40,11 @@ def make_self_contained(site: Path) -> None:
     for path in sorted(site.rglob("*"), reverse=True):
         if path.is_dir() and not any(path.iterdir()):
             path.rmdir()
-    # Debian's Furo imports normalize.css from the machine's web server. static/site.css has the rules that matter.
     theme = site / "_static/styles/furo.css"
-    theme.write_text(re.sub(r"@import [^;]*;|/\*# sourceMappingURL.*?\*/", "", theme.read_text(encoding="utf-8")), encoding="utf-8")
+    theme.write_text(re.sub(r"/\*# sourceMappingURL.*?\*/", "", theme.read_text(encoding="utf-8")), encoding="utf-8")
     shutil.copyfile(site / "README.html", site / "index.html")
     licenses = [f"==== Paddock\n\n{(DOCS.parent / 'LICENSE').read_text(encoding='utf-8')}"]
-    licenses += [f"==== {name}: {part}\n\n{license_text(name, package)}" for name, package, part in BUNDLED]
+    licenses += [f"==== {name}: {part}\n\n{license_text(name)}" for name, part in BUNDLED]
     (site / "licenses.txt").write_text("\n\n".join(licenses), encoding="utf-8")
 
 

@@ -11,7 +11,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
-from docutils import nodes  # type: ignore[import-untyped]
+from docutils import nodes
 
 TOP = Path(__file__).resolve().parents[2]
 DOCS = TOP / "docs"

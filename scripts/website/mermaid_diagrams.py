@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Draws the manual's Mermaid diagrams into scripts/website/diagrams. Run it after you change one; it needs npm and Chromium.
 
 GitHub draws these diagrams itself. Debian does not package Mermaid, so the site shows stored drawings, each named by the hash
@@ -37,7 +37,7 @@ def drawing_of(source: str) -> Path:
 
 
 def show_drawings(app: Any, document: Any) -> None:
-    from docutils import nodes  # type: ignore[import-untyped]  # only here, because drawing needs no Sphinx
+    from docutils import nodes  # only here, because drawing needs no Sphinx
 
     for block in [block for block in document.findall(nodes.literal_block) if block.get("language") == "mermaid"]:
         drawing = drawing_of(block.astext())

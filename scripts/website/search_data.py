@@ -8,7 +8,7 @@ import re
 from pathlib import Path
 from typing import Any
 
-from docutils import nodes  # type: ignore[import-untyped]
+from docutils import nodes
 
 # The first pattern that matches a page scales its scores, so that a task's own page precedes those that only mention it.
 WEIGHTS = ((r"protocol/", 0.4), (r"internals/(?!contributing)|release-notes", 0.5), (r"internals/", 0.7),

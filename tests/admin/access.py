@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The admin port gives a caller no more than the client port would, and it works behind proxies.
 
   access.py SERVER [--directory DIR] [test names]

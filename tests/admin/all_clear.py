@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock health` and the console never call an ensemble healthy that they did not examine, or that refuses writes.
 
   all_clear.py SERVER [--directory DIR] [test names]

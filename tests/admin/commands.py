@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """ZooKeeper's AdminServer: every command answers as Apache ZooKeeper 3.9.5 has answered, status, type, keys, order and layout.
 
   commands.py SERVER [--directory DIR] [--record FILE] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No metric hides an event behind a constant: it reports the real value, or the manual lists it with the reason.
 
   constant_metrics.py SERVER [--directory DIR] Listed|Measured|Remote|Compared

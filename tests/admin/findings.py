@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Each finding of `paddock health` raises one of the shipped alerts, and only one.
 
   findings.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock health`, the console, the probes and the metrics agree about the state of an ensemble, and the log explains it.
 
   health.py SERVER [--directory DIR] [test names]

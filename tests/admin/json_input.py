@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every request that takes JSON refuses deep, wide and long input, names the limit, and costs little CPU time.
 
   json_input.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Commands that demand a login: snapshots of a server that goes on serving, and connections that are shed.
 
   logins.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What monitoring reads: /metrics, mntr and `monitor` tell the same true numbers, by the names that tools look for.
 
   metrics.py SERVER [--directory DIR] [test names]

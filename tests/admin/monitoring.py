@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """conf/monitoring: the dashboard and the alerts find what servers tell, and the alerts fire when they should.
 
   monitoring.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The list of ports describes every port, and each port does what the list promises.
 
   port_list.py SERVER [--directory DIR] [test names]

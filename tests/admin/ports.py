@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The ports for operators: where they listen, who is answered there, and what becomes of the server's clients meanwhile.
 
   ports.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Backup and restore as docs/backup.md and docs/restore.md say, on one server and on ensembles, and what becomes of bad files and dying servers.
 
   restore.py SERVER [--directory DIR] [test names]

@@ -1,7 +1,7 @@
 # Black-box tests of the real program against real clients and against Apache ZooKeeper (docs/internals/testing.md). Each
 # can be run by hand on any server: tests/compat/<test> SERVER, where SERVER is a program or `apache`.
 if(NOT PADDOCK_PYTHON)
-  message(STATUS "No Python 3.11 or later: the black-box tests are left out")
+  message(STATUS "No Python 3.15 or later: the black-box tests are left out")
   return()
 endif()
 
@@ -54,11 +54,8 @@ endfunction()
 paddock_client_tour(libraries_cpp_apache apache)
 
 if(TARGET paddockd)
-  if(PADDOCK_ALL_STAGES)  # a plain build downloads nothing
-    set(newest_kazoo --kazoo 2.11.0 --or-debian)
-  endif()
   paddock_black_box(kazoo LABELS "compat;process"
-    COMMAND "${compat}/kazoo_suite.py" $<TARGET_FILE:paddockd> --servers 3 ${newest_kazoo})
+    COMMAND "${compat}/kazoo_suite.py" $<TARGET_FILE:paddockd> --servers 3)
   set_tests_properties(kazoo PROPERTIES COST 1000)  # it starts first, because it takes longest and mostly waits
   paddock_black_box(differential LABELS compat
     COMMAND "${compat}/differential/run.py" $<TARGET_FILE:paddockd>)

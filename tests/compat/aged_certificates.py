@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Certificates that work with Apache ZooKeeper only because Java looks at them in its own way, and those that do not work there
 either. Passes against Apache ZooKeeper too, but for what is Paddock's own.
 

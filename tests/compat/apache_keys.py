@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Paddock knows every configuration key of the newest Apache ZooKeeper, and where that release looks for it.
 
   apache_keys.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The settings that are new in Apache ZooKeeper 3.10, and those that the two programs read differently.
 
   apache_settings.py SERVER [--directory DIR] [test names]         The class Shared also passes with SERVER apache-3.10.0.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The audit log: the same operations on Apache ZooKeeper and on Paddock leave the same lines, but for session ids.
 
   audit.py SERVER [--oracle apache-3.9.5] [--directory DIR] [test names]

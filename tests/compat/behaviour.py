@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the differential test cannot compare, because it takes time or would break the oracle: expiry, reaping,
 limits, and requests that Apache ZooKeeper 3.8.0 must not be sent.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """ClickHouse's own client on three servers with Keeper's extensions, also while the leader is killed.
 
   clickhouse.py SERVER [--directory DIR] [test names]

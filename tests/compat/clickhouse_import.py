@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """ClickHouse continues on another ensemble after `paddock import`, and loses nothing.
 
   clickhouse_import.py SERVER --shell PADDOCK [--directory DIR] [test names]

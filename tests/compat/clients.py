@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tours of a server with clients that others wrote: zkCli.sh, cli_mt of the C client, node-zookeeper-client.
 
   clients.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """zoo.cfg and what belongs to it, as people, editors and zkServer.sh hand it over: understood as a clean file is, or told.
 
   configuration.py SERVER [--directory DIR] [test names]

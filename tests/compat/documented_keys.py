@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The manual has every setting, log event and four-letter word of the server, and none that the server does not have.
 
 docs/configuration.md is held against what print_keys, whose path is the argument, reports, docs/log-events.md against the names and fields of

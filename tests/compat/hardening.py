@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What one client may take of a strict server (paddock.hardening=strict), each limit driven to its edge: what it is told, that
 others are served, and that memory does not grow with it.
 

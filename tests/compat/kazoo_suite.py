@@ -1,11 +1,9 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs kazoo's own test suite against one server or an ensemble.
 
-  kazoo_suite.py SERVER [--servers 3] [--kazoo 2.11.0 [--or-debian]] [--all] [--directory DIR] [pytest arguments]
+  kazoo_suite.py SERVER [--servers 3] [--all] [--directory DIR] [pytest arguments]
 
-SERVER: the path of a paddockd, or `apache`. --kazoo: a release of PyPI, Debian's if nothing is said. Where it cannot be fetched the
-suite is skipped, or, with --or-debian, Debian's takes its place. kazoo's harness starts
-`java`; shim/java starts the server under test instead.
+SERVER: the path of a paddockd, or `apache`. kazoo's harness starts `java`; shim/java starts the server under test instead.
 """
 import argparse
 import importlib.util
@@ -14,33 +12,29 @@ import shutil
 import signal
 import subprocess
 import sys
+import unittest
 import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from harness.cases import report_skip
-from harness.missing import skip_for
 from harness.servers import APACHE, apache_classpath, free_ports_at
 
 PORTS_PER_SERVER = 10  # kazoo's harness counts them off from the first
 PASSED_AT_LEAST = 469  # all of kazoo 2.8.0 that is not excluded or skipped: a suite that skips itself must not look like success
-MODULES = {"kazoo.tests": "python3-kazoo", "pytest": "python3-pytest", "mock": "python3-mock",
-           "objgraph": "python3-objgraph", "eventlet": "python3-eventlet", "gevent": "python3-gevent",
-           "puresasl": "python3-pure-sasl", "jks": "python3-pyjks", "OpenSSL": "python3-openssl"}
-CANNOT_FETCH = 77
-FETCH = HERE.parents[1] / "scripts" / "fetch-peer"
+MODULES = ("kazoo", "pytest", "objgraph", "eventlet", "gevent", "puresasl", "jks", "OpenSSL")
 DEBIAN_S, OURS = "3.8.0", "3.9.5"  # what the servers call themselves
 TEST_MAY_TAKE_S = 120  # then every thread's stack is printed; no test of the suite takes 20
 SUITE_MAY_TAKE_S = int(os.environ.get("PADDOCK_KAZOO_LIMIT_S", 780))  # ctest's limit comes later and would say nothing
 
 
-def environment(server, servers, directory, all_tests, kazoo):
+def environment(server, servers, directory, all_tests):
     first_port = free_ports_at(range(PORTS_PER_SERVER * servers))
     env = dict(os.environ, ZOOKEEPER_CLASSPATH=apache_classpath(), ZOOKEEPER_CLUSTER_SIZE=str(servers),
                ZOOKEEPER_VERSION=DEBIAN_S if server == APACHE else OURS, ZOOKEEPER_PORT_OFFSET=str(first_port),
                TMPDIR=str(directory), CI="true",  # without it, the suite skips its check of the version
-               PYTHONPATH=":".join(map(str, [HERE, *kazoo])), PYTHONDONTWRITEBYTECODE="1")
+               PYTHONPATH=str(HERE), PYTHONDONTWRITEBYTECODE="1")
     # The suite leaves clients behind that log until the very end. Python aborts if one of them then holds the lock of a buffer.
     env["PYTHONUNBUFFERED"] = "1"
     env.pop("JAVA_HOME", None)
@@ -52,30 +46,16 @@ def environment(server, servers, directory, all_tests, kazoo):
     return env
 
 
-def fetched(release, or_debian):
-    """The folder with that release of kazoo; none for Debian's."""
-    done = subprocess.run([FETCH, "kazoo", release], text=True, stdout=subprocess.PIPE)
-    if done.returncode == 0:
-        return [done.stdout.strip()]
-    if done.returncode == CANNOT_FETCH and or_debian:
-        report_skip(f"kazoo {release}", "it cannot be fetched, so Debian's release runs instead")
-        return []
-    sys.exit(done.returncode)
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     parser.add_argument("--directory", type=Path, default=Path("kazoo"))
     parser.add_argument("--servers", type=int, default=1)
-    parser.add_argument("--kazoo", metavar="RELEASE")
-    parser.add_argument("--or-debian", action="store_true")
     parser.add_argument("--all", action="store_true", help="what is excluded, too")
     options, extra = parser.parse_known_args()
     lacking = [module for module in MODULES if importlib.util.find_spec(module) is None]
     if lacking:
-        skip_for(f"the Python modules {', '.join(lacking)}", " ".join(MODULES[module] for module in lacking))
-    kazoo = fetched(options.kazoo, options.or_debian) if options.kazoo else []
+        raise unittest.SkipTest(f"needs the Python modules {', '.join(lacking)} (tests/requirements.txt)")
     directory = options.directory.resolve()
     shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True)
@@ -85,7 +65,7 @@ def main():
                    "-v", "--tb=short", "-W", "ignore", "-o", "junit_logging=no", "-o", f"faulthandler_timeout={TEST_MAY_TAKE_S}",
                    f"--junitxml={report}", *extra]
         suite = subprocess.Popen(command, cwd=directory, stdout=output, stderr=subprocess.STDOUT, start_new_session=True,
-                                 env=environment(options.server, options.servers, directory, options.all, kazoo))
+                                 env=environment(options.server, options.servers, directory, options.all))
         try:
             code = suite.wait(SUITE_MAY_TAKE_S)
         except subprocess.TimeoutExpired:

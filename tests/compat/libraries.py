@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Programs on the libraries that most clients use, libzookeeper_mt of the C client and the Java client's jar, and on our own,
 take all that those can do to one server and to three: tests/compat/libraries/{c,java}, built here, and cpp, which is built
 with the tree.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The stock C, Java, kazoo, Go and Node clients meet each of Paddock's own limits, survive, and are served again.
 
   refusals.py SERVER [--directory DIR] [test names]
@@ -13,6 +13,7 @@ of "COMMAND TEXT N N N N", and prints ZooKeeper's error code for each:
   events                                         prints the number of NodeCreated events
   multiRead PATH COUNT                           only Java; prints the number of results
 """
+import importlib
 import os
 import re
 import select
@@ -61,8 +62,7 @@ def build_drivers(directory):
     for program, package in ("go", "golang-go"), ("npm", "npm"):
         if not shutil.which(program):
             missing.skip_for(program, package)
-    if subprocess.run([sys.executable, "-c", "import kazoo"], check=False).returncode != 0:
-        missing.skip_for("the Python module kazoo", missing.MODULES["kazoo"])
+    importlib.import_module("kazoo")  # the harness reports a missing module as a skip
     jars = apache_classpath()
     build("gcc", "-DTHREADED", "-Wall", "-Wextra", "-Werror", SOURCES / "driver.c", "-o", directory / "c", "-lzookeeper_mt")
     build(*jdk_tool("javac"), "-proc:none", "-cp", jars, "-d", directory, SOURCES / "Driver.java")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Certificates that are revoked (ssl.crl, ssl.ocsp), by an authority that tells so over HTTP. Passes against Apache ZooKeeper
 too, but for what is Paddock's own.
 

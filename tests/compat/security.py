@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """TLS and authentication, with stores that keytool makes and clients that others wrote. What is not Paddock's own
 passes against Apache ZooKeeper too.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """aiozk, kazoo and the Java client keep their connection during and after a write that arrives slowly.
 
   slow_link.py PADDOCKD [--directory DIR] [test names]

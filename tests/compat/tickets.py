@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """SASL GSSAPI: tickets of a KDC that the test starts, clients of others (kazoo, Java's), and the wire itself. What is not
 Paddock's own passes against Apache ZooKeeper too.
 

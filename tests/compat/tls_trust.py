@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What release 0.3.0 trusted and Apache ZooKeeper does not: --check names it, and the line that it prints trusts it again.
 
   tls_trust.py SERVER [--previous PADDOCKD] [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Clients that are turned away: what the server's log says of it, with address, reason and setting, and what mntr counts.
 
   turned_away.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The web console in Chromium as an editor: JSON, line ends, the order of names, new children, and the undo of a deletion.
 
   editing.py SERVER [--directory DIR] [--pictures DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The web console in Chromium while the data changes: views that refresh, the explorer, the search, and the idle limit.
 
   live.py SERVER [--directory DIR] [--pictures DIR] [test names]

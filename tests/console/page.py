@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The page for operators in a browser: on an ensemble under load whose leader dies, beside 300,000 children, with names and data
 that would like to be more than text, by the keyboard alone, on a phone, and for people who listen to it.
 
@@ -43,7 +43,7 @@ try:
 except ImportError:
     pass  # why_skipped() reports it
 
-AXE = "4.10.2"
+AXE = "4.14.2"
 MANY = 300_000
 PHONE, DESK = 360, 1440
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The page for operators over HTTP: the picture of an ensemble, the tree as ACLs allow it, and who may ask at all.
 
   questions.py SERVER [--directory DIR] [test names]

@@ -37,7 +37,7 @@ def call_from(host: str, server: int) -> str:
     return f"zk{server}:2181"
 
 
-def start_server(programs: Path, directory: Path, number: int) -> "subprocess.Popen[bytes]":
+def start_server(programs: Path, directory: Path, number: int) -> subprocess.Popen[bytes]:
     directory.mkdir()
     (directory / "myid").write_text(f"{number}\n")
     settings = [f"dataDir={directory}", "clientPort=2181", f"clientPortAddress=zk{number}", f"admin.serverPort={8079 + number}",

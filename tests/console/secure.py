@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The web console in Chromium, on three servers from `paddock init`.
 
   secure.py SERVER [--directory DIR] [--pictures DIR] [test names]

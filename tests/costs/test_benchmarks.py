@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the warm-up rule, the tables and the delayed links of the benchmark scripts."""
 import contextlib
 import io

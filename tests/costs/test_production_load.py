@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The production profile of the benchmark runs at a tiny scale: test_production_load.py SERVER."""
 import sys
 from pathlib import Path

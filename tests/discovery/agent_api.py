@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock agent` through its HTTP port: agent_api.py SERVER --shell PADDOCK [Basics|Keys|Services|Locks|LeakedSessions]."""
 import json
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Unchanged clients of Consul work through kills of the leader and of an agent:
 agent_clients.py SERVER --shell PADDOCK ConsulCommands|ConsulTemplate|Spring|Patroni|Terraform|Vault.
 

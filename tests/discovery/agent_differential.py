@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The same requests go to `paddock agent` and to a real Consul: agent_differential.py SERVER --shell PADDOCK.
 
 Session ids and indexes differ, so a request names them by placeholders, and a response is compared after they have been replaced.

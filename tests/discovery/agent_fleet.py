@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Several agents under load and faults: agent_fleet.py SERVER --shell PADDOCK [--commit PREVIOUS] Load|Outages|Apache|PreviousRelease."""
 import base64
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Hosts that die, and hosts that must not appear dead: agent_hosts.py SERVER --shell PADDOCK DeadHosts|DeadServers|HealthyHosts."""
 import re
 import signal

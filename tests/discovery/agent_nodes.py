@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The node, the checks and the catalog of `paddock agent`: agent_nodes.py SERVER --shell PADDOCK Nodes|Catalog|Grpc."""
 import base64
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Unchanged Prometheus, Traefik, HAProxy and dig follow instances on three servers, as checks fail and recover and through a kill of
 the leader: consumers.py SERVER --shell PADDOCK.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The HTTP and DNS ports of service discovery, with no other program: ports.py SERVER --shell PADDOCK [test names]."""
 import socket
 import struct

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock service`: registration.py SERVER --shell PADDOCK [test names]."""
 import json
 import os

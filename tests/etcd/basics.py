@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The etcd API on three servers, through the JSON gateway. Needs no outside program.
 
   basics.py SERVER [--directory DIR] [test names]      SERVER is a paddockd, or `etcd`

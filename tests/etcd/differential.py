@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares three servers with real etcd, response by response, through the JSON gateway and through gRPC.
 
   differential.py SERVER [--seed N] [--rounds N] [--directory DIR] [test names]      SERVER is a paddockd, or `etcd`

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The move of release 0.3.0's data into DATA_DIR/member, and back, with that release's own programs.
 
   earlier_layout.py PADDOCKD --shell PADDOCK --shim SO (--commit COMMIT | --before DIR) [--directory DIR] Upgrades|PowerCuts

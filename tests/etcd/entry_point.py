@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The etcd entry point: flags, variables, the configuration file, listeners, restarts and etcd's own data.
 
   entry_point.py PADDOCKD --shell PADDOCK [--directory DIR] [test names]

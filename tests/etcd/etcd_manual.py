@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the examples of docs/etcd.md and docs/migrating-others.md, and compares their output. Only the addresses are changed.
 
   etcd_manual.py SERVER --shell PROGRAM [--directory DIR]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """etcdctl and Go's concurrency package print the same with three servers as with real etcd.
 
   go_clients.py SERVER [--directory DIR] [test names]      SERVER is a paddockd; for GoClients, or `etcd`

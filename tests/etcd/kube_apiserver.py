@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A real kube-apiserver and kubectl on three servers.
 
   kube_apiserver.py SERVER [--shell PROGRAM] [--directory DIR] Serving|Imported      SERVER is a paddockd; for Serving, or `etcd`

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A real kube-apiserver lists the right objects, without a restart, after recoveries that discard writes it has seen.
 
   kube_recovery.py SERVER --shell PROGRAM [--directory DIR]

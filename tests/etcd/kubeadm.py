@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Members on one host, started with the flags and certificate files of kubeadm, serve a real kube-apiserver.
 
   kubeadm.py PADDOCKD [--directory DIR]

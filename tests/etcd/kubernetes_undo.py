@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A real kube-apiserver keeps running while its keys are deleted and restored.
 
   kubernetes_undo.py SERVER --shell PROGRAM [--directory DIR]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Java's jetcd and Python's aetcd on three servers, with and without authentication.
 
   libraries.py SERVER [--directory DIR] Java|Python      SERVER is a paddockd, or `etcd`

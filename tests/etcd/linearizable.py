@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks that the histories of Go clients on three servers are linearizable, and that watchers miss nothing, under faults.
 
   linearizable.py SERVER [--seed N] [--rounds N] [--directory DIR] Killed|Partitioned      SERVER is a paddockd, or `etcd`

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What scripts do to DATA_DIR/member: they test for it, delete it, move it, copy it, link it and replace it.
 
   member_directory.py PADDOCKD --shell PADDOCK [--directory DIR] Scripts|Restores

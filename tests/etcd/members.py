@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Clusters of the etcd entry point that change their members through etcd's API.
 
   members.py PADDOCKD [--commit COMMIT] [--directory DIR] Lifecycle|Faults|Upgrade      Upgrade starts from COMMIT

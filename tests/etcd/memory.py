@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """etcd's clients use the memory that is free, and wait when it is short. Needs no outside client.
 
   memory.py PADDOCKD [--directory DIR] [test names]

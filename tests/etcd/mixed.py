@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The etcd API in an ensemble with a server that does not know it: Apache ZooKeeper, or an earlier Paddock.
 
   mixed.py SERVER [--before SERVER | --commit COMMIT] [--directory DIR]      without these options: Apache ZooKeeper

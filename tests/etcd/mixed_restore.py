@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A restore in an ensemble in which a follower runs the previous release.
 
   mixed_restore.py SERVER --shell PADDOCK (--commit COMMIT | --before DIR)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Patroni with two PostgreSQL nodes keeps its state on three servers: bootstrap, switchover and failover.
 
   patroni_cluster.py SERVER [--directory DIR]      SERVER is a paddockd, or `etcd`

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The peer port of the etcd entry point: forwarded ports, upgrades, and the certificates that etcd accepts or generates.
 
   peer_port.py PADDOCKD [--commit PREVIOUS_RELEASE] [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The etcd port of one server: bad input, TLS, shutdown and mistakes in its settings. Needs no outside client.
 
   port.py PADDOCKD [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Members of the etcd entry point that lose their volumes or move to another address.
 
   replaced_members.py PADDOCKD --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The ways from etcd's files into Paddock: directories of `etcdutl snapshot restore`, `--from`, and a member's database.
 
   restored_snapshots.py PADDOCKD --shell PADDOCK [--directory DIR] [test names]

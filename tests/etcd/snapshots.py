@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`etcdctl snapshot save` and `endpoint hashkv`. A real etcd and `paddock etcd import` restore the files.
 
   snapshots.py SERVER --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What surrounds an etcd cluster works with Paddock: Prometheus, load balancers, and the maintenance commands of etcdctl.
 
   tools.py PADDOCKD [--directory DIR] [test names]

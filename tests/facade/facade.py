@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """<paddock/paddock.h> under faults: facade.py SERVER --programs DIRECTORY [--tsan] [--restarts NUMBER]
 
 With --tsan, that directory holds a build of the project in sanitized/, which uses ThreadSanitizer."""

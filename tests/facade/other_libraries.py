@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the manual says about other libraries: other_libraries.py SERVER --programs DIRECTORY --shell PROGRAM --commit COMMIT
 
 It runs each row of the table in client.md, and the fencing examples of guarantees.md. COMMIT is the previous release."""

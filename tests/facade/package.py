@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The installed shared library: package.py SERVER --build BUILD-DIRECTORY [--cmake PROGRAM] [--compiler PROGRAM] [--commit COMMIT]
 
 COMMIT is the previous release."""

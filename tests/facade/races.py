@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """<paddock/paddock.h> when something happens between two requests: races.py SERVER --programs DIRECTORY
 
 A relay runs each disturbance just before it passes on a chosen request, so the order does not depend on timing."""

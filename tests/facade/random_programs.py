@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Random programs on <paddock/paddock.h> under faults: random_programs.py SERVER --programs DIRECTORY [--seed N] [--rounds N]
 [--tsan]
 
@@ -37,7 +37,7 @@ setUpModule = facade.setUpModule
 
 
 class Term(NamedTuple):
-    client: "Client"
+    client: Client
     call: str
     kind: str
     path: str

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Adds a sample for stored_formats.py: the files that one version writes, and what its clients read from them.
 
   record.py build/bin 0.2.0                            writes samples/0.2.0.tar.xz

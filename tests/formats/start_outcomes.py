@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The outcome of a start on each stored sample, with one file or directory removed, corrupt or left over.
 
   start_outcomes.py SERVER [--directory DIR] [test names]        SERVER: a paddockd with a paddock beside it

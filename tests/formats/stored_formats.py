@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Today's programs serve everything that earlier versions stored. record.py made the samples with those versions.
 
   stored_formats.py SERVER [--directory DIR] [test names]        SERVER: a paddockd with a paddock beside it

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Gives each fuzz target the deep, wide and long inputs of large_shapes.py, under limits on memory and CPU time.
 
   large_inputs.py [--verbose] REPLAY_PROGRAM...

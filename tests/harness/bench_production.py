@@ -25,7 +25,7 @@ FIGURES = {"per_s": "requests per second", "p50_ms": "p50, ms", "p99_ms": "p99, 
 
 def compile_generator(directory):
     program = directory / "production_load"
-    subprocess.run([os.environ.get("CXX", "c++"), "-std=c++20", "-O2", f"-I{TOP}", "-o", program,
+    subprocess.run([os.environ.get("CXX", "c++"), "-std=c++23", "-O2", f"-I{TOP}", "-o", program,
                     TOP / "tests/costs/production_load.cpp", TOP / "client/program/bench/histogram.cpp"], check=True)
     return program
 

@@ -13,7 +13,7 @@ FLAGS = ("--headless=new", "--disable-gpu", "--disable-quic", "--no-first-run", 
 
 def why_skipped():
     if webdriver is None:
-        return "python3-selenium is missing"
+        return "the Python module selenium is missing"
     missing = [program for program in ("chromium", "chromedriver") if not shutil.which(program)]
     return f"{missing[0]} is missing" if missing else None
 

@@ -14,7 +14,7 @@ SKIPPED = 77  # the exit code of a skipped test program
 # The values are Debian's packages.
 PROGRAMS = {
     "cc": "gcc", "gcc": "gcc", "curl": "curl", "git": "git", "ip": "iproute2", "nc": "netcat-openbsd", "openssl": "openssl",
-    "patch": "patch", "patchelf": "patchelf", "pkg-config": "pkg-config", "ps": "procps", "strace": "strace", "tmux": "tmux", "clang++": "clang",
+    "patch": "patch", "patchelf": "patchelf", "pkg-config": "pkg-config", "ps": "procps", "strace": "strace", "tmux": "tmux", "clang++-22": "clang-22",
     "rclone": "rclone", "spin": "spin", "fuse-overlayfs": "fuse-overlayfs", "/usr/bin/etcdctl": "etcd-client",
     "java": "default-jdk-headless", "javac": "default-jdk-headless", "keytool": "default-jdk-headless",
     "/usr/sbin/kdb5_util": "krb5-kdc", "/usr/sbin/kadmin.local": "krb5-admin-server", "kinit": "krb5-user",
@@ -22,8 +22,7 @@ PROGRAMS = {
     "/usr/lib/zookeeper/bin/cli_mt": "zookeeper-bin", "ss": "iproute2", "tc": "iproute2",
     "/lib/systemd/systemd": "systemd", "systemd-analyze": "systemd",
 }
-MODULES = {"kazoo": "python3-kazoo", "kerberos": "python3-kerberos", "puresasl": "python3-pure-sasl", "pytest": "python3-pytest",
-           "yaml": "python3-yaml", "gevent": "python3-gevent", "gunicorn": "python3-gunicorn", "seccomp": "python3-seccomp"}
+MODULES = {"kazoo", "kerberos", "puresasl", "pytest", "yaml", "gevent", "gunicorn", "pyseccomp"}
 
 
 def _reason(what, package):
@@ -47,7 +46,7 @@ def reason_to_skip(error):
     if isinstance(error, unittest.SkipTest):
         return str(error)
     if isinstance(error, ModuleNotFoundError) and error.name in MODULES:
-        return _reason(f"the Python module {error.name}", MODULES[error.name])
+        return f"needs the Python module {error.name} (tests/requirements.txt)"
     if isinstance(error, FileNotFoundError) and str(error.filename) in PROGRAMS and not shutil.which(error.filename):
         return _reason(error.filename, PROGRAMS[str(error.filename)])
     return None

@@ -4,12 +4,12 @@ if(NOT PADDOCK_PYTHON OR PADDOCK_SANITIZE OR NOT TARGET paddockd)
 endif()
 
 paddock_directory_test(install "${CMAKE_CURRENT_SOURCE_DIR}/installed.py" $<TARGET_FILE:paddockd>
-  --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${PADDOCK_USER_COMPILER}")
+  --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}")
 set_tests_properties(install PROPERTIES LABELS recipes)
 
 # So is what another project builds from a git URL.
 paddock_directory_test(embedded "${CMAKE_CURRENT_SOURCE_DIR}/embedded.py" $<TARGET_FILE:paddockd>
-  --cmake "${CMAKE_COMMAND}" --compiler "${PADDOCK_USER_COMPILER}")
+  --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}")
 set_tests_properties(embedded PROPERTIES LABELS recipes)
 
 # The build scripts: the number of jobs, apt's locks and mirror, and that no package is removed.
@@ -24,7 +24,7 @@ paddock_directory_test(quickstart "${CMAKE_CURRENT_SOURCE_DIR}/quickstart.py" $<
 set_tests_properties(quickstart PROPERTIES LABELS packages)
 
 paddock_directory_test(dependencies "${CMAKE_CURRENT_SOURCE_DIR}/dependencies.py" $<TARGET_FILE:paddockd>
-  --cmake "${CMAKE_COMMAND}" --compiler "${PADDOCK_USER_COMPILER}" --dns=${PADDOCK_HAS_DNS})
+  --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}" --dns=${PADDOCK_HAS_DNS})
 set_tests_properties(dependencies PROPERTIES LABELS packages)
 
 paddock_add_test(NAME release_number COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/release_number.py" "${CMAKE_BINARY_DIR}")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the build scripts against a fake /proc and /sys, and fake programs such as apt and pip."""
 import os
 import shutil
@@ -80,6 +80,15 @@ class InstallDependencies(ScriptCase):
             script = script.replace(f" {directory}", f" {self.root}{directory}")
         self.script = self.write("scripts/install-dependencies", script)
         self.log = self.write("log", "")
+        # This Python creates a virtual environment, whose pip notes its calls.
+        self.pip_log = self.write("pip.log", "")
+        self.program("python", f"""case $2 in
+              venv) mkdir -p "$3/bin"; ln -sf "$0" "$3/bin/python" ;;
+              pip) echo "${{!#}}" >>{self.pip_log}; exit "${{PIP_STATUS:-0}}" ;;
+            esac""")
+        self.write("scripts/python", f"#!/bin/bash\necho {self.root}/bin/python\n").chmod(0o755)
+        for file in ("tests/requirements.txt", "scripts/website/requirements.txt"):
+            self.write(file, "first")
         self.program("id", "echo 0")
         self.program("sleep", "true")
         # Each call consumes one line of errors/COMMAND. apt translates its messages unless the locale is C.
@@ -116,10 +125,23 @@ class InstallDependencies(ScriptCase):
         self.assertEqual(self.install(boost=74), ("", []))
 
     def test_the_site_gets_its_own_packages_and_nothing_for_the_build(self):
-        _, [call] = self.install("site", boost=74, MISSING="furo")
-        self.assertRegex(call, r"^install .*-qq furo$")
-        self.assertEqual(self.install("site", MISSING="cmake"), ("", []))
-        self.assertNotIn("furo", str(self.install(boost=81, MISSING="furo")))
+        _, [call] = self.install("site", boost=74, MISSING="doxygen")
+        self.assertRegex(call, r"^install .*-qq doxygen$")
+        self.assertEqual(self.install("site", MISSING="ccache"), ("", []))
+        self.assertNotIn("doxygen", str(self.install(boost=81, MISSING="doxygen")))
+        self.assertEqual(self.pip_log.read_text(), "scripts/website/requirements.txt\n")
+
+    def test_modules_are_installed_again_only_after_a_failure_or_a_change(self):
+        def pip_calls(**variables):
+            self.pip_log.write_text("")
+            output, _ = self.install("quick", boost=81, **variables)
+            self.assertEqual("set PADDOCK_PYTHON" in output, "PIP_STATUS" in variables, output)
+            return len(self.pip_log.read_text().splitlines())
+
+        self.program("c++", "true")
+        self.assertEqual([pip_calls(PADDOCK_PYTHON="mine"), pip_calls(PIP_STATUS="1"), pip_calls(), pip_calls()], [0, 1, 1, 0])
+        self.write("tests/requirements.txt", "second")
+        self.assertEqual([pip_calls(PADDOCK_APT="OFF"), pip_calls()], [1, 0])
 
     def test_an_installed_boost_that_is_new_enough_is_used(self):
         _, [call] = self.install(boost=88, OFFERED="83 88")
@@ -178,10 +200,9 @@ class InstallDependencies(ScriptCase):
 
     def test_the_quick_tests_install_neither_linters_nor_the_packages_of_other_stages(self):
         self.script.chmod(0o755)
-        self.write("scripts/python", "#!/bin/bash\n").chmod(0o755)
         self.script = self.write("scripts/test", (TOP / "scripts/test").read_text())
-        self.assertIn("python3-kazoo", self.install(MISSING="python3-kazoo")[0])
-        for package in ("libclang-rt-dev", "clang-tidy", "shellcheck"):
+        self.assertIn("netcat-openbsd", self.install(MISSING="netcat-openbsd")[0])
+        for package in ("libclang-rt-22-dev", "clang-tidy-22", "shellcheck"):
             self.assertNotIn(package, self.install(MISSING=package)[0])
 
     def test_a_user_whom_sudo_rejects_is_told_what_is_missing_and_the_build_continues(self):
@@ -249,16 +270,32 @@ class DebianMirror(ScriptCase):
 
 
 class Build(ScriptCase):
-    def test_the_cache_is_discarded_only_if_cmake_has_never_succeeded(self):
-        script = self.write("scripts/build", (TOP / "scripts/build").read_text())
+    def setUp(self):
+        super().setUp()
+        self.script = self.write("scripts/build", (TOP / "scripts/build").read_text())
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\n")
         for name in ("scripts/install-dependencies", "scripts/jobs", "bin/ninja"):
             self.write(name, "#!/bin/bash\n").chmod(0o755)
-        self.program("cmake", 'echo "$*" >&2')
+        self.program("cmake", 'echo "cmake version ${VERSION:-4.4.0}"; echo "$*" >&2')
+
+    def test_an_old_cmake_is_refused_with_a_way_out(self):
+        for version, code in (("3.25.1", 1), ("4.3.9", 1), ("4.4.0", 0), ("4.10.0", 0)):
+            done = self.run_script("bash", self.script, VERSION=version)
+            self.assertEqual((done.returncode, "environment.yml" in done.stdout), (code, code == 1), done.stdout)
+
+    def test_an_old_compiler_is_refused_except_for_the_packages(self):
+        for name, version, packages, code in (("GNU", "12.2.0", "OFF", 1), ("GNU", "12.2.0", "ON", 0), ("GNU", "16.1.0", "OFF", 0),
+                                              ("Clang", "21.1.0", "OFF", 1), ("Clang", "22.1.0", "OFF", 0)):
+            done = self.run_script(shutil.which("cmake"), f"-DCMAKE_CXX_COMPILER_ID={name}", f"-DCMAKE_CXX_COMPILER_VERSION={version}",
+                                   f"-DPADDOCK_DISTRIBUTION_COMPILER={packages}", "-P", TOP / "scripts/cmake/PaddockCompiler.cmake")
+            self.assertEqual((done.returncode, "environment.yml" in done.stdout), (code, code == 1), done.stdout)
+
+    def test_the_cache_is_discarded_only_if_cmake_has_never_succeeded(self):
         for preset, directory in (("release", "build"), ("debug", "build/debug")):
             self.write(f"{directory}/CMakeCache.txt", "")
-            self.assertIn("--fresh", self.run_script("bash", script, preset).stdout)
+            self.assertIn("--fresh", self.run_script("bash", self.script, preset).stdout)
             self.write(f"{directory}/build.ninja", "")
-            self.assertNotIn("--fresh", self.run_script("bash", script, preset).stdout)
+            self.assertNotIn("--fresh", self.run_script("bash", self.script, preset).stdout)
 
 
 class CiRun(ScriptCase):
@@ -277,7 +314,6 @@ class CiRun(ScriptCase):
             "test": 'kill -0 "$(cat pid)" && echo "test $* beside the server"; [[ $* != "${FAILS-none}" ]]', "slowest": "",
         }.items():
             self.write(Path("scripts", name), f"#!/bin/bash\n{script}\n").chmod(0o755)
-        self.program("go", "echo go version go1.26.0")
 
     def run_ci(self, code=0, **variables):
         done = self.run_script("bash", self.script, **variables)
@@ -304,19 +340,19 @@ class CiRun(ScriptCase):
 
 class Python(ScriptCase):
     def test_the_choice_follows_the_documented_order(self):
-        script = self.write("python", (TOP / "scripts/python").read_text().replace("/usr/bin/python3", f"{self.root}/bin/system"))
+        script = self.write("scripts/python", (TOP / "scripts/python").read_text())
 
         def chosen(**variables):
             return self.run_script("bash", script, **variables).stdout.strip()
 
-        for name in ("python3", "system", "named"):
+        for name in ("python3", "python3.15", "venv", "named"):
             self.program(name, f"[[ $# -gt 0 ]] || echo {name}")
-        self.assertEqual(chosen(CONDA_PREFIX=str(self.root)), "system")
-        self.program("c++", "true")
-        self.assertEqual(chosen(CONDA_PREFIX=str(self.root)), "python3")
-        self.assertEqual(chosen(CONDA_PREFIX=str(self.root), PADDOCK_PYTHON="named"), "named")
-        self.program("system", "exit 1")  # too old
         self.assertEqual(chosen(), "python3")
+        self.program("python3", "exit 1")  # too old
+        self.assertEqual(chosen(), "python3.15")
+        self.write("build/venv/bin/python", (self.root / "bin/venv").read_text()).chmod(0o755)
+        self.assertEqual(chosen(), "venv")
+        self.assertEqual(chosen(PADDOCK_PYTHON="named"), "named")
 
 
 class Site(ScriptCase):
@@ -331,7 +367,7 @@ class Site(ScriptCase):
         self.program("dpkg-query", "false")
         self.program("apt-get", "true")
         done = self.run_script(TOP / "scripts/site", self.root / "site", PADDOCK_PYTHON="absent-python")
-        self.assertRegex(done.stdout, r"(?s)installing: .* python3-sphinx.*missing tools:.* python3\.")
+        self.assertRegex(done.stdout, r"(?s)installing: doxygen.*missing tools:.* python3\.")
 
 
 class Package(ScriptCase):

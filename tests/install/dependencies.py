@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests what CMake and the server say about missing libraries: dependencies.py SERVER --cmake PROGRAM --compiler PROGRAM --dns BOOL"""
 import os
 import subprocess
@@ -13,7 +13,7 @@ from harness.servers import free_port
 TOP = Path(__file__).resolve().parents[2]
 # It finds headers and libraries only in CMAKE_PREFIX_PATH, as if none were installed.
 PROJECT = f"""
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(bare CXX)
 set(CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES "")
 set(CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES "")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Another project that takes Paddock from a git URL and keeps its own settings: embedded.py SERVER [--cmake PROGRAM] [--compiler PROGRAM]"""
 import re
 import shutil
@@ -17,7 +17,7 @@ from manual.pages import blocks
 TOP = Path(__file__).resolve().parents[2]
 PARTS = ("CMakeLists.txt", "client", "protocol", "scripts", "LICENSE")
 # It has targets and options of names that one could think of here, takes warnings for errors, and no build type.
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(mine LANGUAGES CXX)
 add_compile_options(-Wall -Wextra -Werror)
 add_library(client INTERFACE)
@@ -84,7 +84,7 @@ class Embedded(cases.ServerCase):
         source.mkdir()
         (source / "plugin.cpp").write_text(plugin.SOURCE)
         (source / "CMakeLists.txt").write_text(
-            f'cmake_minimum_required(VERSION 3.25)\nproject(mine CXX)\nadd_subdirectory("{TOP}" paddock)\n{plugin.TARGET}')
+            f'cmake_minimum_required(VERSION 4.4)\nproject(mine CXX)\nadd_subdirectory("{TOP}" paddock)\n{plugin.TARGET}')
         for header in re.findall(r"#include <(.*\.h)>", (TOP / "protocol/gssapi/runtime.h").read_text()):
             (missing / header).parent.mkdir(parents=True, exist_ok=True)
             (missing / header).write_text("#error this header is not installed\n")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The installed client: installed.py SERVER --build BUILD-DIRECTORY [--cmake PROGRAM] [--compiler PROGRAM]"""
 import re
 import shutil

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks that the archive needs nothing newer than glibc 2.34: portable.py BUILD-DIRECTORY
 
 Exits with 77 (skipped) unless the machine has Debian 12's glibc. A newer one makes ordinary calls refer to newer symbols.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs scripts/quickstart with programs that are already built: quickstart.py SERVER [--directory DIR] [test names]
 
 It works in a network namespace of its own, because the script uses the default ports.

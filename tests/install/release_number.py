@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks that everything reports the release that CMakeLists.txt declares: release_number.py BUILD-DIRECTORY"""
 import re
 import subprocess

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs a command in the checkout, as in an unprivileged container of a stranger: restricted_machine.py COMMAND...
 
 - The checkout and TMPDIR are on FUSE, without birth times and with shorter names. The command's writes there are discarded.
@@ -52,7 +52,7 @@ def restrict_network():
 
 
 def forbid_namespaces():
-    import seccomp
+    import pyseccomp as seccomp
     calls = seccomp.SyscallFilter(seccomp.ALLOW)
     calls.set_attr(seccomp.Attr.CTL_NNP, 0)
     for name in ("mount", "umount2", "setns", "unshare"):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A build directory follows changes of the system's files, although they keep their old modification times.
 
   system_upgrade.py SERVER --build BUILD-DIRECTORY --cmake PROGRAM --compiler PROGRAM [test names]
@@ -18,7 +18,7 @@ from harness import cases
 MODULES = Path(__file__).resolve().parents[2] / "scripts/cmake"
 PACKAGE_TIME = (1_600_000_000, 1_600_000_000)
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(small LANGUAGES CXX)
 include(PaddockToolchain)
 include_directories(SYSTEM "${SYSTEM}")

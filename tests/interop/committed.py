@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Paddock servers keep committed writes when an Apache server has stored an epoch without its transactions (ZOOKEEPER-4643).
 
   committed.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock health` compares the data of Apache ZooKeeper servers, by whatever they allow.
 
   compared_replicas.py SERVER [--apache apache-3.10.0] [--directory DIR] [test names]         SERVER: a paddockd

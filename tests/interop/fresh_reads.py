@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Fresh reads in ensembles of both kinds, whose leaders are killed and paused: what all clients have heard must be linearizable.
 
   fresh_reads.py SERVER --clients PROGRAM [--apache apache-3.9.5] [--directory DIR] [test names]

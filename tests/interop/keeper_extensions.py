@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """ClickHouse Keeper's extensions in an ensemble with Apache ZooKeeper, which lacks them.
 
   keeper_extensions.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]

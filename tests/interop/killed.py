@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """kill -9 of the leader of a mixed ensemble, again and again; Paddock and Apache ZooKeeper lead in turn.
 
   killed.py SERVER [--rounds N] [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

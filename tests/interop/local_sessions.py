@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Sessions that only their own server knows (localSessionsEnabled) in an ensemble of both kinds, led by each.
 
   local_sessions.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Follows docs/migrating.md with a running ensemble of Apache ZooKeeper: its commands, as they stand there, under load.
 
   migrating.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

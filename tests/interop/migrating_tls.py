@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A rolling migration from Apache ZooKeeper 3.10 and back, under load, with TLS on the client, peer and admin ports.
 
   migrating_tls.py SERVER --apache apache-3.10.0 [--directory DIR] [test names]         SERVER: a paddockd

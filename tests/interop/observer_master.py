@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Observers of one kind that follow followers of the other (observerMasterPort).
 
   observer_master.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks on three machines what docs/secure-ensemble.md, docs/operating.md and docs/members.md say between their commands, which tests/manual/jobs.py replays.
 Also runs the commands of docs/monitoring.md and docs/admin-port.md, the first ensemble of docs/tls.md, and the recoveries of docs/restore.md.
 

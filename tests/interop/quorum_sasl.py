@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three servers of both kinds that log in to each other by SASL, led by each kind once.
 
   quorum_sasl.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Ensembles of both kinds are reconfigured while they serve, led by each kind in turn.
 
   reconfig.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

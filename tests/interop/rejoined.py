@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A server that comes back is brought up to date by a leader of the other kind: DIFF, TRUNC and SNAP in both directions.
 
   rejoined.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

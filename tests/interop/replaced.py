@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Servers of Apache ZooKeeper replaced by Paddock under load, one after the other, and back again: nobody notices.
 
   replaced.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A session timeout that changes at a reconnect, with an Apache voter: session_timeouts.py SERVER [test names]."""
 import sys
 from pathlib import Path

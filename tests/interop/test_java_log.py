@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What java_log.py lets through, as servers of Apache ZooKeeper have said it, and what it must not let through."""
 import unittest
 from pathlib import Path

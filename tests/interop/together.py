@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three servers, one or two of them Paddock, led by each in turn: all that clients do, and equal trees in the end.
 
   together.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Quorums that are no majority of the servers, in ensembles of both kinds: weights, and groups of servers.
 
   weighted.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Follows the manual from the archive to a secure ensemble, on hosts without the Debian packages.
 
   archive_service.py SERVER --packages DIRECTORY --commit PREVIOUS_RELEASE     SERVER: the paddockd that was packaged

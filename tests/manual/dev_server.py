@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddockd --dev`, as docs/dev-server.md describes it: dev_server.py SERVER [test names]"""
 import os
 import re

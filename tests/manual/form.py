@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every page has the manual's form and is in the index, and the links that the product prints lead to a section."""
 import re
 import subprocess

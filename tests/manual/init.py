@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The files and messages of `paddock init`, without a server: init.py SERVER [test names]"""
 import json
 import re

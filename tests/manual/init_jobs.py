@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Does the jobs of docs/tls.md and docs/restore.md that follow a leaked key or a disaster, as jobs.py does the ordinary ones.
 
   init_jobs.py SERVER [--commit RELEASE_0_5_0] [test names]

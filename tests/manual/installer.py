@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs install.sh from outdated copies, with wrong clocks and with missed steps: installer.py SERVER --shim clock_shim.so [test names]"""
 import json
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Follows docs/isolation.md on separate hosts, while an application writes: isolation_jobs.py SERVER [--commit RELEASE_0_6_0] [test names]"""
 import json
 import re

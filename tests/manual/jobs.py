@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Does an operator's ordinary jobs with the commands of the manual, one after another, while a client writes.
 
   jobs.py SERVER --commit PREVIOUS_RELEASE [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the first examples that a user meets, and compares their output: readme.py SERVER --build BUILD-DIRECTORY [test names]
 
 One bash runs a page's `console` blocks in order, in a directory that looks like a built checkout. Only the port numbers are changed.

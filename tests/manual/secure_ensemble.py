@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Follows docs/secure-ensemble.md and docs/connecting.md on separate hosts.
 
   secure_ensemble.py SERVER --build BUILD-DIRECTORY --compiler CXX [test names]

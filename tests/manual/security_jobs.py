@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Adds TLS, revokes a certificate and protects nodes as the manual does, while a client writes: security_jobs.py SERVER [test names]"""
 import json
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the shipped units and maintainer scripts under the real systemd: service.py SERVER [test names]
 
 Units needs no boot. OneHost is for CI, and must stay short. Reboots has an ensemble and a client that writes.

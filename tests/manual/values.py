@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The server accepts every value that the manual shows for a setting: values.py SERVER"""
 import re
 import subprocess

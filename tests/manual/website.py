@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Builds the manual's site once, moves it, and checks its files and, in Chromium from file://, its search and its pages.
 
   website.py [test names]

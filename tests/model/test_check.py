@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """check.py never takes an incomplete search for a proof, and covers every switch of the model."""
 import dataclasses
 import re

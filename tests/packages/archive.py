@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The archive, unpacked by somebody who is not root, on an empty Debian that has none of its libraries.
 
   archive.py SERVER --build BUILD-DIRECTORY [--release trixie] [--directory DIR]     77: no root, debootstrap or mirror

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The image in the place of Bitnami's etcd image: the root password, and the pods, hooks and jobs of its chart.
 
   bitnami_etcd.py SERVER [--directory DIR] [test names]         exits with 77 without root

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Helm chart: its objects, its installation on a real kube-apiserver, and its pods, which run as in kubernetes.py.
 
   chart.py SERVER [--directory DIR] Rendered|Installed|Running

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Containers of the image with volumes: where the data goes, that the next container finds it, and who owns it.
 
   containers.py SERVER [--directory DIR] [test names]         exits with 77 without root

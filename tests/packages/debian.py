@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Debian packages on an empty Debian 12: installed, started, tried, upgraded, removed.
 
   debian.py SERVER --build BUILD-DIRECTORY [--directory DIR]      ends with 77 where there is no root, debootstrap or mirror

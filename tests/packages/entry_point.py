@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The entry point of the image, as plain processes in a folder: what it makes of the variables of each image.
 
   entry_point.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The image without a container engine: the last stage of the Dockerfile is carried out in an empty Debian, and its containers are
 processes there, with a network and numbers of processes of their own.
 

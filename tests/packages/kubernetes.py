@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The pods of conf/kubernetes, played: each with a network, a host name and an address of its own, which changes with every new pod.
 
   kubernetes.py SERVER [--directory DIR] [test names]

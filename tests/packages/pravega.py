@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The pods of Pravega's zookeeper-operator (conf/image/operator.sh), played as in kubernetes.py.
 
   pravega.py SERVER [--directory DIR] [test names]

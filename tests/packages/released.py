@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Installs what scripts/package has written outside the checkout, and runs kazoo's suite and a failover on the installed programs.
 
   released.py SERVER --packages DIRECTORY [--directory DIR] [Debian|Archive|Wheel]     SERVER: the paddockd that was packaged
@@ -47,7 +47,7 @@ class Installed:
         self.assertEqual(installed, packaged)
 
     def test_kazoos_suite_passes(self):
-        self.run_suite("compat/kazoo_suite.py", "--servers", "3", "--kazoo", "2.11.0", "--or-debian")
+        self.run_suite("compat/kazoo_suite.py", "--servers", "3")
 
     def test_no_write_is_lost_in_a_failover(self):
         self.run_suite("process/ensemble.py", "Killed")

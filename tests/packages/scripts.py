@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """zkServer.sh and zkCli.sh as the scripts of operators call them.
 
   scripts.py SERVER [--directory DIR] [test names]         SERVER: a paddockd, or `apache`: Debian's zkServer.sh

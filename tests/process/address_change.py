@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A running server gets another address, and its name follows, as after a new DHCP lease or `docker network connect`.
 
   address_change.py SERVER [--directory DIR] [test names]

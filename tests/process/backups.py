@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock backup` and `paddock restore --from` (docs/backup.md, docs/restore.md), on one server and on an ensemble that has lost its disks.
 
   backups.py SERVER --shell PADDOCK [--directory DIR] [test names]
@@ -246,7 +246,7 @@ class Backups(ServerCase):
 
     def run_with_failing_calls(self, errors, *words, wrapper=()):
         """`errors` maps the names of system calls to the error that each returns."""
-        import seccomp
+        import pyseccomp as seccomp
         calls = seccomp.SyscallFilter(seccomp.ALLOW)
         for name, error in errors.items():
             calls.add_rule(seccomp.ERRNO(error), name)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A client floods a subtree of a real ensemble: the servers name it, an operator slows it down, and the others recover.
 
   brake.py SERVER --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A learner joins although clients write more during its synchronization than the leader can queue for it
 (rule "catch up from the log"): catch_up.py SERVER [test names].
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The change history of real servers: bursts, crashes, wrong clocks, purges and rolled-back streams (docs/undo.md).
 
   change_history.py SERVER --shell PADDOCK --shim CLOCK_SHIM [--directory DIR] [test names]

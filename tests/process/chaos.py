@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An ensemble of real servers under load, to which one seed does whatever can happen to machines.
 
   chaos.py SERVER [--servers 3] [--rounds 4] [--seed N] [--shim unsynced_shim.so] [--machines] [--directory DIR]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A server that has only a container's memory limit, or only its machine's memory:
 
   container_memory.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Kills a server again and again under pipelined load, on one data directory, and checks what it then serves.
 
   crash.py SERVER [--rounds N] [--shim unsynced_shim.so] [--mutant] [--seed N | --new] [--directory DIR]

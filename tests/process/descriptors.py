@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Idle connections against a low limit of open files: descriptors.py SERVER [--directory DIR] [test names]."""
 import contextlib
 import resource

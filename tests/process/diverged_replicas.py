@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An ensemble imports replicas that differ at the same zxid. Only a quorum may replace a tree, and a copy is kept.
 
   diverged_replicas.py SERVER --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A replaced machine boots again beside its replacement (rule "rival processes").
 
   duplicate_ids.py PADDOCKD [--directory DIR] [test names]

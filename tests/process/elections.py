@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Clients that come while a leader is elected, and try each server once without a pause, as some libraries do before they
 give up.
 

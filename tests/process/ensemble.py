@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Ensembles of real servers: killed, stopped and restarted under load, in every part.
 
   ensemble.py SERVER [--directory DIR] [test names]         SERVER: a paddockd, or 'apache'

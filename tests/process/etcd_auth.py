@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Authentication on the etcd port, and the other ways in which a key could be disclosed.
 
   etcd_auth.py SERVER --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock backup`, `restore --from` and the commands that walk the whole tree, on an ensemble that has etcd keys.
 
   etcd_backups.py SERVER --shell PADDOCK [--directory DIR] [test names]

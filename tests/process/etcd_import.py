@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock etcd import`, with snapshots that were recorded from etcd and with generated ones.
 
   etcd_import.py SERVER --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Lock and Election services of the etcd port.
 
   etcd_locks.py SERVER --shell PADDOCK [--directory DIR] [test names]

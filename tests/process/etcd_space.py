@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The limits that keep etcd's clients from taking the memory or the time of ZooKeeper's clients.
 
   etcd_space.py SERVER --shell PADDOCK [--directory DIR] [test names]

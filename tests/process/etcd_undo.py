@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock etcd restore --prefix`, and what the commands for znodes say about etcd's keys (docs/undo.md).
 
   etcd_undo.py SERVER --shell PADDOCK --shim CLOCK_SHIM [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Concurrent etcd writers with authentication: etcd_writers.py SERVER [--directory DIR] [test names]."""
 import contextlib
 import http.client

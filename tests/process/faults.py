@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a server does when it is told to stop, when its disk is full or broken, and when nobody reads its log.
 
   faults.py SERVER --shim unsynced_shim.so [--directory DIR] [test names]

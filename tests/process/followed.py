@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A program that follows the changes of a subtree (`paddock watch --from`) hears of each once and in order, or is told what is missing.
 
   followed.py SERVER --shell PADDOCK [--directory DIR] [test names]

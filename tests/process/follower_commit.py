@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A follower answers a write whose acknowledgements cannot reach the leader, and nobody misses that write (rule "follower commit").
 
   follower_commit.py SERVER --shim SLOW_SYNC_SHIM [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Disk and memory follow the size of the tree, not the traffic.
 
   footprint.py SERVER [--directory DIR] [--nodes N] [test names]         SERVER: a paddockd

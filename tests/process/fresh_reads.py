@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Fresh reads, by the client's wish and by the servers' setting, while leaders are killed, paused and cut off: what all clients
 have heard must be linearizable.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Servers whose disks fill up refuse growth and keep running.
 
   full_disk.py SERVER --shell PADDOCK [--directory DIR] [test names]

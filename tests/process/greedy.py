@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """One address that asks for as much as it can, and what becomes of the others.
 
   greedy.py SERVER [--directory DIR] [test names]

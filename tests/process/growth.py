@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An ensemble starts and grows in zoo.cfg, also with absent servers and beside servers of another kind.
 
   growth.py SERVER [--commit PREVIOUS_RELEASE] [--directory DIR] [test names]         SERVER: a paddockd

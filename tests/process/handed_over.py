@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A server that is started while an earlier process still has its directories or ports: right behind a kill it takes the
 system an instant to take that one apart. The new one waits, says for what, and serves.
 

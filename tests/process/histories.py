@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Ensembles that grow, get new machines and directories of others: no history is lost, and two are never mixed.
 
   histories.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

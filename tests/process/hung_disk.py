@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A hung disk in health, the log, the metrics and `drain`.
 
   hung_disk.py SERVER --shell PADDOCK --shim SLOW_SYNC_SHIM [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An ensemble serves without an operator when its connected servers provably have every committed write.
 
   intact_voters.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """I/O threads, TLS session resumption and a storm of TLS clients.
 
   io_threads.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Isolation and readers on real servers: settings, the shell, the etcd port and health. isolated_servers.py SERVER [test names]"""
 import contextlib
 import signal

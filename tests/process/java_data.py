@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Data of Apache ZooKeeper taken over at a first start, and exported for Apache ZooKeeper again.
 
   java_data.py SERVER [--directory DIR] [--apache apache-3.9.5] [test names]         SERVER: a paddockd

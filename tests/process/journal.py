@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Lines for systemd's journal begin with their priority, and no others do: journal.py SERVER [test names]."""
 import os
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """ClickHouse Keeper's protocol extensions, through a client that sends the raw protocol (docs/compatibility.md).
 
   keeper_extensions.py SERVER --shell PADDOCK [--directory DIR] [test names]

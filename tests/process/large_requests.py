@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """With default settings, the cost of a request is the sum of its operations, ACL entries and identities, not their product.
 
   large_requests.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No client stops an ensemble with a transaction that is too large, and catching up needs little memory.
 
   large_sessions.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A healthy quorum commits while the other servers stay broken: lasting_faults.py SERVER --shim SLOW_SYNC_SHIM [test names].
 
 initLimit is ten minutes here, so no test passes by waiting for it.

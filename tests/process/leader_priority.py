@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Leader priorities with real servers.
 
   leader_priority.py SERVER --shell PADDOCK --shim SLOW_SYNC_SHIM [--commit PREVIOUS_RELEASE] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Files that a server had removed come back with a copy, quarantined data is put back, and a disk is mounted late.
 
   leftovers.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Copies of a running server's directories open, by themselves or with the command that the refusal names.
 
   live_copies.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Any server of an ensemble tells what the clients of all of them ask for (`top` with servers=all).
 
   load_of_all.py SERVER --shell PADDOCK [--directory DIR] [test names]

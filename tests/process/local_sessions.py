@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Sessions that only the server knows that they are connected to (localSessionsEnabled), and how they become the ensemble's.
 
   local_sessions.py SERVER [--directory DIR] [test names]

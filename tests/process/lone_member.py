@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A member whose zoo.cfg has lost the other voters does not serve alone, and both ways out of that refusal work.
 
   lone_member.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

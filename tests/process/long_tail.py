@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Servers whose checkpoint is far behind their log: long_tail.py SERVER --shim SLOW_SYNC_SHIM [test names]."""
 import random
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Servers that are drained, stopped and started again, one after the other, while clients of two libraries work: no request
 fails and no session ends. Refusals, and an even load.
 

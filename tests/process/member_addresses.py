@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A reload changes another member's address, and names have both IPv4 and IPv6 addresses.
 
   member_addresses.py PADDOCKD --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Bits change in the memory of a running server. No client, backup or other server may keep them.
 
   memory_faults.py SERVER --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A server stays below paddock.maxMemoryMiB: memory_limit.py SERVER --shim SLOW_SYNC_SHIM [test names]."""
 import sys
 from concurrent.futures import ThreadPoolExecutor

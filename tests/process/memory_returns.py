@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """After scattered deletes, a full server has room again: memory_returns.py SERVER [--directory DIR] [test names]."""
 import struct
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """ZooKeeper, etcd, Consul, DNS and admin clients use three servers at once, before and after the leader restarts.
 
   mixed_load.py SERVER [--sanitized] [--directory DIR]

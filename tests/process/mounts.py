@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Volumes that are mounted under running servers, and a directory that a service's sandbox protects.
 
   mounts.py SERVER --shim BLIND_WATCH_SHIM [--directory DIR] [test names]         SERVER: a paddockd

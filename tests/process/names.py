@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Names that no name server answers for: nobody else waits for them, and no process does when it ends.
 
   names.py SERVER [--shell PADDOCK] [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Observers that follow followers (observerMasterPort): what they serve, and what becomes of them when a server dies.
 
   observer_master.py SERVER [--directory DIR] [test names]         SERVER: a paddockd, or 'apache'

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Two voters and an oracle (oraclePath): a file at each server whose first character is 1 where it may go on alone.
 
   oracle.py SERVER [--other SERVER] [--directory DIR] [test names]         SERVER: a paddockd, or 'apache'; --other: the second

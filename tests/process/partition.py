@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Cuts between the servers of an ensemble, each in a network of its own behind one router.
 
   partition.py SERVER [--directory DIR] [test names]

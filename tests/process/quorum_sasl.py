@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """SASL between the servers of an ensemble (quorum.auth.*): who gets in, who does not, and the way there under load.
 
   quorum_sasl.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """TLS between the servers of an ensemble (sslQuorum, portUnification, ssl.quorum.*): who gets in, who does not, and the way there
 from a plain ensemble under load.
 

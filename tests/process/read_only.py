@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A server that has lost its ensemble serves clients that only read (readonlymode.enabled).
 
   read_only.py SERVER [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The kernel kills no server under a real cgroup v2: real_cgroup.py SERVER --guest PROGRAM [--directory DIR].
 
 The other tests only imitate a container's limit, so they miss what the kernel charges for sockets. This one boots Debian's

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Only a few distant clients get a large receive buffer: receive_buffers.py SERVER [--directory DIR] [test names].
 
 real_cgroup.py shows that this keeps a server within a container's limit.

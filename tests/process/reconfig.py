@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Ensembles that are reconfigured while they serve: members join, leave and change their role, and the files follow.
 
   reconfig.py SERVER [--directory DIR] [test names]         SERVER: a paddockd, or 'apache'

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Forced recovery, the offline restore and the restore of one keyspace: what returns, and that no revision goes back.
 
   recovery.py SERVER --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """SIGHUP: what a server takes over of its changed configuration, and what it says of the rest.
 
   reload.py SERVER --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Unsent responses share the tree's values and are bounded: response_memory.py SERVER [--directory DIR] [test names]."""
 import os
 import select

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """How long a server with many nodes is away when it is started again.
 
   restart.py SERVER [--nodes 5000000] [--seconds 5] [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No undo and no restore gives a lock of etcd or Consul a second holder, or keeps a released one taken for ever.
 
   restored_locks.py SERVER --shell PADDOCK [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Data directories that get a second use: on staging machines, after a standalone trial, or as a restore.
 
   reused_data.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

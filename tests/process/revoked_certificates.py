@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The file revoked-certificates, further super users, and addresses as common names: revoked_certificates.py SERVER [test names]"""
 import contextlib
 import http.client

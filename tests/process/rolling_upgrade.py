@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three servers and an agent restart one at a time while ZooKeeper, etcd and Consul clients keep writing.
 
   rolling_upgrade.py SERVER --shell PADDOCK --commit COMMIT   from that commit's programs to these, back, and forward again

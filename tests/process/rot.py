@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Servers of an ensemble that lose their data: a flipped byte of the log or the checkpoint, a directory that is empty
 (rule "forgotten promises"). Such a server does not vote before it has a leader's history, and nothing acknowledged is lost.
 

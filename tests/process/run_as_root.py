@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What root writes into another user's data or backup directory belongs to that user, and passes through no link (docs/restore.md).
 
   run_as_root.py SERVER --shell PADDOCK [--directory DIR] [test names]

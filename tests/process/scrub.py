@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Corruption of the files of running servers, the scrub, and what operators see of both (docs/troubleshooting.md#data-corruption).
 
   scrub.py SERVER --shell PADDOCK [--seed N] [test names]

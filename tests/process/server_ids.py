@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An ensemble works with any server ids: 0, those that do not fit a byte or 32 bits, and the largest.
 
   server_ids.py SERVER [--commit PREVIOUS_RELEASE] [--directory DIR] [test names]         SERVER: a paddockd

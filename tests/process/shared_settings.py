@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Health compares the servers' settings, and shows the clients' certificates: shared_settings.py SERVER [test names]"""
 import json
 import re

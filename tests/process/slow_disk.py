@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Backups, joining servers and health on slow disks.
 
   slow_disk.py SERVER --shell PADDOCK --shim SLOW_SYNC_SHIM [--commit EARLIER] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Slow links and disks delay writes and nothing else: slow_peers.py SERVER --shim SLOW_SYNC_SHIM [test names].
 
 syncLimit is ten minutes here, so an election can only come from the failure detector or from a broken link.

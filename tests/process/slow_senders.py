@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Large requests that arrive slowly: slow_senders.py SERVER [--directory DIR] [test names]."""
 import struct
 import sys

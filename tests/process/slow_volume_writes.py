@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a server reads and writes on a volume with limited bandwidth: slow_volume_writes.py SERVER [test names]. It needs root."""
 import random
 import sys

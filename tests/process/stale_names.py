@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Servers return at new addresses, and their peers' DNS never learns those (rules "stale names", "one machine per vote").
 
   stale_names.py PADDOCKD [--directory DIR] [test names]

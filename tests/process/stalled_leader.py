@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A leader whose process stalls while its host still acknowledges: stalled_leader.py SERVER [test names].
 
 syncLimit is ten minutes here, so any election is the work of the stall detector.

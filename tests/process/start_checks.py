@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A start, an export or a quarantine that cannot succeed changes nothing. A server remembers its id. 0.0.0.0 includes IPv6.
 
   start_checks.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A snapshot or a restore on a volume that has little room for it.
 
   tight_disk.py SERVER --shell PADDOCK [--directory DIR] [test names]

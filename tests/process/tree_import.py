@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock import`, `diff --versions`, and what copies and the health check say about sequence counters.
 
   tree_import.py SERVER --shell PADDOCK [--source apache] [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Getting deleted nodes back: who deleted them, the moment before, and one subtree of a backup (docs/undo.md, docs/restore.md).
 
   undelete.py SERVER --shell PADDOCK [--directory DIR] [test names]

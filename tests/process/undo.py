@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The past of every node, and the way back to it (docs/undo.md).
 
   undo.py SERVER --shell PADDOCK [--shim SO] [--nodes N] [--directory DIR] [test names]

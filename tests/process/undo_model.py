@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock restore --at` against a simple model of the tree, after seeded random operations (docs/undo.md).
 
   undo_model.py SERVER --shell PADDOCK [--seeds N] [--directory DIR] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An earlier version's data and servers beside this one's: forth, back and forth again, with one history in the end.
 
   upgraded.py SERVER --before EARLIER [--directory DIR] [test names]         both: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A server whose machine is gone, at the settings that ZooKeeper's documentation gives: no process there says goodbye.
 
   vanish.py SERVER [--directory DIR] [--shell CLIENT] [--busy SECONDS] [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The number of failures that `paddock health` reports is measured, and the probes behind it raise no false alarm.
 
   voter_links.py SERVER [--commit PREVIOUS_RELEASE] [--directory DIR] [test names]

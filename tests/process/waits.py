@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every wait has a way out: each test reaches one, does what `paddock health` prints, and finds the data served.
 
   waits.py SERVER [--directory DIR] [test names]         SERVER: a paddockd

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Leaked watches stay within the memory limit, and health names their client: watch_memory.py SERVER [--directory DIR] [test names]."""
 import json
 import re

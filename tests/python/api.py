@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The calls of `paddock` and `paddock.aio`: api.py SERVER"""
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Bursts of asyncio's writes under many locks, which share transactions: bursts.py SERVER"""
 import asyncio
 import contextlib

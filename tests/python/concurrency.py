@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Many calls at a time, and threads that serve several contexts: concurrency.py SERVER"""
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The examples of docs/python.md, and the package's type hints: documentation.py SERVER"""
 import os
 import re

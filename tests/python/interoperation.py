@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Python package with TLS and logins, and beside kazoo, Curator and Spring: interoperation.py SERVER"""
 import os
 import re

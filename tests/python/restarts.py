@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Leaders that write 50 times a second while an ensemble restarts: restarts.py SERVER [--rounds N]"""
 import asyncio
 import contextlib

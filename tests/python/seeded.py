@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Random Python programs beside kazoo, under faults: seeded.py SERVER [--seed N] [--rounds N]
 
 Three processes (seeded_worker.py) and a kazoo client share locks and a semaphore. A round injects each kind of fault once.

@@ -162,7 +162,7 @@ class ThreadActor(Actor):
             os._exit(0)
         assert os.waitpid(process, 0)[1] == 0
 
-    def repeat(self, *actions: Callable[["ThreadActor"], None]) -> None:
+    def repeat(self, *actions: Callable[[ThreadActor], None]) -> None:
         while not self.stop.wait(self.random.uniform(0, 0.1)):
             with self.attempt():
                 self.random.choice(actions)(self)

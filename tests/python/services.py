@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Service discovery of the Python package, beside the discovery ports and the shell: services.py SERVER"""
 import contextlib
 import random

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Python package under signals, fork(), gevent, exit, limits and partitions: trials.py SERVER"""
 import http.client
 import importlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Watches of children, kept nodes and registrations under faults, and the manual's pool of workers: watches.py SERVER [--seed N]"""
 import contextlib
 import itertools

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs pytest and programs that use paddock.testing, and watches their processes, ports and files.
 
   fixture.py SERVER --build BUILD-DIRECTORY [test names]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Installs the Python package in each documented way, into a new virtual environment outside the checkout, and uses it.
 
   installs.py SERVER --build BUILD-DIRECTORY [Wheel|Source]        Source needs a package index

@@ -59,15 +59,15 @@ endif()
 if(TARGET paddockd AND NOT PADDOCK_SANITIZE)
   function(paddock_sanitized_client_test name sanitizer)
     paddock_directory_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/sanitized.py" $<TARGET_FILE:paddockd>
-      --build "${CMAKE_BINARY_DIR}/${name}" --cmake "${CMAKE_COMMAND}" --compiler "${PADDOCK_USER_COMPILER}" ${ARGN})
+      --build "${CMAKE_BINARY_DIR}/${name}" --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}" ${ARGN})
     paddock_prerequisite(${name} COMMAND tests/runner/build project tests/recipes/library "${CMAKE_BINARY_DIR}/${name}"
-      -DSANITIZER=${sanitizer} "-DCMAKE_CXX_COMPILER=${PADDOCK_USER_COMPILER}" --target natural_calls blocking_calls)
+      -DSANITIZER=${sanitizer} "-DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER}" --target natural_calls blocking_calls)
     set_tests_properties(${name} PROPERTIES LABELS sanitizer PROCESSORS 2 TIMEOUT 1900 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1800)
   endfunction()
   paddock_sanitized_client_test(client_under_asan address)
   paddock_sanitized_client_test(client_under_tsan thread BlockingInterface)
 
   paddock_directory_test(client_manual "${CMAKE_CURRENT_SOURCE_DIR}/manual.py" $<TARGET_FILE:paddockd>
-    --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${PADDOCK_USER_COMPILER}")
+    --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}")
   set_tests_properties(client_manual PROPERTIES LABELS recipes PROCESSORS 2)
 endif()

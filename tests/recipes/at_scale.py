@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Recipes with many znodes leave no directories and need few round trips: at_scale.py SERVER --agent PROGRAM --sharing-agent PROGRAM --shell PROGRAM."""
 import contextlib
 import socket

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Recipes and services beside Curator's on the same znodes: curator.py SERVER --agent PROGRAM --sharing-agent PROGRAM
 [--curator VERSION]."""
 import functools

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Recipes of the C++ client on three servers whose leader is killed again and again: ensemble.py SERVER --agent PROGRAM.
 Every agent knows all servers, and kazoo stands in the same lines."""
 import sys

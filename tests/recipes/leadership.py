@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Leadership with the C++ recipes under faults: leadership.py SERVER --service PROGRAM --checks PROGRAM.
 
 Three instances of a service (leader_service.cpp) use LossPolicy::before_expiry on three servers. Their work takes time to stop.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The C++ examples of the README and the manual: manual.py SERVER --build BUILD-DIRECTORY [--cmake PROGRAM] [--compiler PROGRAM]
 
 Each program is built with the installed library, and must print the text block that follows it. A block without a main() in library.md, or among the

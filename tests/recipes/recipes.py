@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Recipes of the C++ client beside kazoo's on the same znodes, and under faults: recipes.py SERVER --agent PROGRAM [--servers 3].
 """
 import shutil

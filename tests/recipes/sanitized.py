@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The client library under a sanitizer: sanitized.py SERVER --build DIRECTORY --compiler PROGRAM
 
 DIRECTORY holds a build of the project in library/, which contains only the client library and the test programs."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Leases, set partitioners and services beside kazoo on the same znodes, and under faults: sharing.py SERVER --agent PROGRAM
 [--servers 3]."""
 import datetime

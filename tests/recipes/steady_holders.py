@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Lock holders on followers notice nothing when other servers die: steady_holders.py SERVER --shell PROGRAM.
 
 Curator's LeaderLatch, a kazoo lock and `paddock lock` are held through servers 1 and 2 of five. The other three servers,

@@ -11,8 +11,8 @@ from pathlib import Path
 from sources import TOP, language
 
 # Other releases format the same code differently or add rules, so these are pinned.
-CLANG_FORMAT, RUFF, MYPY, ESLINT = "14.0.6", "0.17.8", "1.18.2", "9.39.1"
-PYTHON = "3.11"  # Debian 12's
+CLANG_FORMAT, RUFF, MYPY, ESLINT = "14.0.6", "0.17.9", "2.5.0", "10.17.0"
+PYTHON = "3.15"
 
 
 class MissingChecker(Exception):

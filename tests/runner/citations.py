@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Does what documents, comments and scripts cite exist? Files and folders of this repository, headings, numbered sections, rules.
 
   citations.py [FILE...]     without files: all

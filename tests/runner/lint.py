@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks every file that tests/runner/exempt.txt does not list. A linter that is missing is installed if possible.
 
   lint.py [FILE...]           clang-format, ruff, shellcheck, eslint and gofmt; mypy for Python outside tests/;

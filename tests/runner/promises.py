@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks the tables of docs/internals/testing.md that name the tests of each promise in docs/guarantees.md and docs/failure-model.md.
 
   promises.py BUILD        a configured build directory; nothing has to be built

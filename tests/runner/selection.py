@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks that some ctest entry selects each test case, and that each entry has one stage and a clean environment.
 The lists of stages and skips may name only entries that exist.
 

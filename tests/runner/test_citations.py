@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the check of citations finds, and what it passes over."""
 import unittest
 

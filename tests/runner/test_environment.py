@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that a test sees nothing of the user's environment, and that its downloads see all that they need."""
 import os
 import subprocess

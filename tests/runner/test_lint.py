@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests which files are checked, and that each linter rejects a faulty file."""
 import contextlib
 import io
@@ -211,7 +211,7 @@ class Tidy(ProjectCase):
         self.write("server/a.cpp", f'#include "exempt.h"\n{text}')
         with self.skipping_missing_linters(), mock.patch.multiple(tidy, TOP=self.top, BUILD=self.top / "build"):
             program = checkers.from_system("clang-tidy-14", "clang-tidy")
-            return tidy.check(program, tidy.Unit("a", ["-std=c++20"], ["server/a.cpp"]))
+            return tidy.check(program, tidy.Unit("a", ["-std=c++23"], ["server/a.cpp"]))
 
     def test_only_findings_in_the_checked_files_count(self):
         self.assertEqual(self.check("int good_name();\n"), "")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests how mutants become switches, and the verdicts of scripts/mutants on a stand-in for a simulator."""
 import argparse
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the runner with small suites under the real ctest: verdicts, skips, retries, resuming, stages and selection."""
 import contextlib
 import functools
@@ -193,7 +193,7 @@ class Skips(SuiteCase):
         self.assert_counts(results, "0 passed, 4 failed")
         del os.environ["PADDOCK_STRICT"]
         self.assertCountEqual(results.failures(), ["typo", "product"])
-        self.assertIn("module (needs the Python module kazoo (Debian: python3-kazoo))", results.summary())
+        self.assertIn("module (needs the Python module kazoo (tests/requirements.txt))", results.summary())
         self.assertIn("tool | Some.test_it | needs tmux", results.summary())
 
     def test_skips_are_noticed_in_a_program_without_the_harness(self):

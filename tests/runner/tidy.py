@@ -98,7 +98,7 @@ def sources_of(compiled):
 
 def configure():
     """Returns {source: (name of its unit, compiler options)}. With a batch size of 0, each target is one unit."""
-    subprocess.run([from_system("cmake"), "-S", TOP, "-B", BUILD, "-G", "Ninja", f"-DCMAKE_CXX_COMPILER={from_system('clang++')}",
+    subprocess.run([from_system("cmake"), "-S", TOP, "-B", BUILD, "-G", "Ninja", f"-DCMAKE_CXX_COMPILER={from_system('clang++-22')}",
                     "-DPADDOCK_UNITY_BATCH=0", "-DPADDOCK_WERROR=ON", "-DCMAKE_DISABLE_PRECOMPILE_HEADERS=OFF"], check=True,
                    stdout=subprocess.DEVNULL)
     compiled = {}
@@ -137,7 +137,7 @@ def check(program, unit):
 
 def run(files):
     """Prints the findings, and returns whether there are none."""
-    program = from_system("clang-tidy-14", "clang-tidy")
+    program = from_system("clang-tidy-22")
     version = re.findall(r"version (\S+)", subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout)
     cache = Path(os.environ.get("PADDOCK_CACHE") or Path.home() / ".cache/paddock")
     stamps = Stamps(cache / "tidy", f"{version} {(TOP / '.clang-tidy').read_text()}")

@@ -1,7 +1,7 @@
-#!/usr/bin/python3
-"""Checks that the system's default compiler accepts the product without a warning. It generates no code.
+#!/usr/bin/env python3
+"""Checks that the distribution's compiler accepts the product without a warning. It generates no code.
 
-A checkout is built with clang, but the packages are built with the default compiler. The release check builds and runs those.
+The packages are built with that compiler, which lacks parts of C++23. The release check builds and runs those.
 """
 import concurrent.futures
 import json
@@ -13,13 +13,14 @@ from ctest import TOP, job_count
 from tidy import compiler_options, sources_of
 
 BUILD = TOP / "build/warnings"
-COMPILER = "c++"
+COMPILER = "/usr/bin/g++"
 
 
 def units():
     """Yields (file, options). With a batch size of 0, each module is one file."""
     subprocess.run(["cmake", "-S", TOP, "-B", BUILD, "-G", "Ninja", f"-DCMAKE_CXX_COMPILER={COMPILER}", "-DCMAKE_BUILD_TYPE=Draft",
-                    "-DPADDOCK_UNITY_BATCH=0", "-DPADDOCK_TESTS=OFF", "-DPADDOCK_WERROR=ON"], check=True, stdout=subprocess.DEVNULL)
+                    "-DPADDOCK_UNITY_BATCH=0", "-DPADDOCK_TESTS=OFF", "-DPADDOCK_WERROR=ON", "-DPADDOCK_DISTRIBUTION_COMPILER=ON"],
+                   check=True, stdout=subprocess.DEVNULL)
     for entry in json.loads((BUILD / "compile_commands.json").read_text()):
         unit = Path(entry["file"])
         if any(not Path(source).is_relative_to(BUILD) for source in sources_of(unit)):

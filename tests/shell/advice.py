@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An error names its cause, and its advice works: advice.py SERVER --shell build/bin/paddock."""
 import contextlib
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`find -older` and `-delete`, as docs/shell.md uses them: cleanup.py SERVER --shell build/bin/paddock --shim build/bin/clock_shim.so"""
 import json
 import shlex

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The commands of `paddock`, each with its output, forms and exit codes: commands.py SERVER --shell build/bin/paddock."""
 import json
 import signal

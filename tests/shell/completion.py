@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tab completion in a real bash and zsh, and the manual pages: completion.py SERVER --shell build/bin/paddock."""
 import os
 import pty

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Whatever a server holds survives a copy out and back, byte for byte: copies.py SERVER --shell build/bin/paddock."""
 import sys
 from pathlib import Path

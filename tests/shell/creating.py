@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`create -p` and `create --or-set`, also against Apache ZooKeeper: creating.py SERVER --shell build/bin/paddock."""
 import subprocess
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An export or a load that exits with 0 has done what it promised: exports.py SERVER --shell build/bin/paddock."""
 import fcntl
 import itertools

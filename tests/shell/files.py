@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The commands of `paddock` that read a server's files, on what a real server has written: files.py SERVER --shell build/bin/paddock."""
 import base64
 import hashlib

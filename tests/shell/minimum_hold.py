@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock lock --min-hold`: minimum_hold.py SERVER --shell build/bin/paddock."""
 import os
 import select

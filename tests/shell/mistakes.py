@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A mistake in a script changes nothing, and the error names its cause: mistakes.py SERVER --shell build/bin/paddock."""
 import json
 import os

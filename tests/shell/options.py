@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Passes every option that the programs' help lists: options.py SERVER --shell build/bin/paddock
 
 The transcripts of options.md have the options that no other transcript has. They run against a server with the admin, TLS and etcd

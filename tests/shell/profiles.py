@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Profiles, and who gets their secrets: profiles.py SERVER --shell build/bin/paddock."""
 import http.server
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """After a copy, an export, a load or an undo with default options, no client reads a value that it could not read before.
 
 readers.py SERVER --shell build/bin/paddock. The server has isolation. PADDOCK_SEEDS sets the number of seeds.

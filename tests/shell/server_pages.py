@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Replays docs/limits.md and docs/admin-port.md, each on one server with the page's settings: server_pages.py SERVER --shell PADDOCK"""
 import sys
 from pathlib import Path

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Each signal reaches the command of `paddock lock` once at a terminal: signals.py SERVER --shell build/bin/paddock."""
 import os
 import pty

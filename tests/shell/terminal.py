@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A person at a terminal, played by tmux: terminal.py SERVER --shell build/bin/paddock."""
 import base64
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Replays the transcripts of docs/shell.md and transcripts.md: transcripts.py SERVER --shell build/bin/paddock.
 
 A transcript is a fenced block with lines "$ COMMAND", which a shell runs, or "[paddock: ...] LINE" and "multi> LINE",

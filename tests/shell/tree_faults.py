@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No tree command reports a false success or reveals a secret, whatever hinders it.
 
 tree_faults.py SERVER --shell build/bin/paddock. PADDOCK_SEEDS sets the number of seeds. Each seed runs every command with every fault.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The output, exit code and resulting tree of each tree command, source and situation are those in tree_outcomes.txt.
 
 tree_outcomes.py SERVER --shell build/bin/paddock. PADDOCK_REWRITE=1 writes the file; review its diff as you would code.

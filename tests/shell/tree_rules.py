@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """cp and mirror skip what they must not write, and say so: tree_rules.py SERVER --shell build/bin/paddock."""
 import base64
 import itertools

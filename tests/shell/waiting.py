@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock wait-ready`: waiting.py SERVER --shell build/bin/paddock [test names], where SERVER is a program or `apache`."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`paddock wait-ready` with host names: waiting_names.py SERVER --shell build/bin/paddock. It runs itself in namespaces."""
 import sys
 

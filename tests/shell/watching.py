@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What `paddock watch` reports after a reconnection: watching.py SERVER --shell build/bin/paddock."""
 import subprocess
 

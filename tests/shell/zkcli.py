@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The same commands to Debian's zkCli.sh and to `paddock`, on servers of their own: what they print must be the same.
 
   zkcli.py SERVER --shell build/bin/paddock"""

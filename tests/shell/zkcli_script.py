@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Paddock's zkCli.sh rejects and tolerates what Apache's does, and logs in as Apache's does.
 
   zkcli_script.py SERVER --shell build/bin/paddock"""

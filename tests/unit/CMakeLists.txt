@@ -102,7 +102,7 @@ function(paddock_wrong_arrow name room include)
   file(GENERATE OUTPUT "${source}" CONTENT "#include \"${include}\"\n")
   string(REPLACE "/" "_" target "${room}")
   set(directories "$<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>$<SEMICOLON>$<TARGET_PROPERTY:${target},INTERFACE_INCLUDE_DIRECTORIES>")
-  paddock_add_test(NAME wrong_arrow_${name} COMMAND "${CMAKE_CXX_COMPILER}" -std=c++20 -E -o /dev/null "${source}"
+  paddock_add_test(NAME wrong_arrow_${name} COMMAND "${CMAKE_CXX_COMPILER}" -std=c++23 -E -o /dev/null "${source}"
     "-I$<JOIN:${directories},$<SEMICOLON>-I>")
   set_tests_properties(wrong_arrow_${name} PROPERTIES LABELS unit
     PASS_REGULAR_EXPRESSION "${include}: No such file;'${include}' file not found")

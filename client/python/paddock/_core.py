@@ -17,7 +17,7 @@ import time
 import weakref
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, get_args
+from typing import TYPE_CHECKING, Any, NoReturn, get_args
 
 from . import _native, _values
 from ._errors import (
@@ -58,8 +58,6 @@ from ._values import (
 )
 from ._waiting import Steps, Stops, Wait, forward_stops
 
-T = TypeVar("T")
-
 WARNING_SECONDS = 2  # after which a wait that the program may not expect is logged
 _GRACE_SECONDS = 2  # for which a release waits for other contexts' calls, and the exit for a closed connection's blocks
 _POLL_SECONDS = 0.005  # of those two waits, whose conditions have no descriptor
@@ -67,7 +65,7 @@ _UNWIND_SECONDS = 0.1  # for a thread to end after it has left its block at exit
 _TERM_ERRORS = (UnknownOutcome, Unavailable, LockLost)  # which may end only a leader's term; a group counts as its first
 
 # Every lock that has not been released. It keeps their connections alive, so the garbage collector never ends a lock.
-_holds: "dict[Hold, None]" = {}
+_holds: dict[Hold, None] = {}
 # The entry numbers of the blocks that this context has entered. A pooled thread runs each request in another context.
 _entered: contextvars.ContextVar[tuple[int, ...]] = contextvars.ContextVar("paddock_blocks", default=())
 
@@ -135,7 +133,7 @@ class _AfterExitHandlers:
         self.is_exiting = True
 
     @staticmethod
-    def _remaining() -> "list[Hold]":
+    def _remaining() -> list[Hold]:
         return [hold for hold in _holds.copy() if hold.client.is_closed and not hold.claim.is_inherited()]
 
     def __del__(self) -> None:
@@ -206,27 +204,27 @@ class Client:
         self.require_open()  # last, so that close() cannot miss a session that is in use
         return session
 
-    def holds(self) -> "list[Hold]":
+    def holds(self) -> list[Hold]:
         process = _native.fork_count()
         return [hold for hold in _holds.copy() if hold.client is self and hold.claim.process == process]
 
-    def holds_of_caller(self) -> "list[Hold]":
+    def holds_of_caller(self) -> list[Hold]:
         """The locks whose blocks the caller's thread, greenlet or task has entered, in any context."""
         if not _holds or (owner := self.current_owner()) is None:
             return []
         return [hold for hold in (self._holds_of_task(owner) if self.is_async else self.holds()) if hold.owner is owner]
 
-    def _holds_of_task(self, task: object) -> "list[Hold]":
+    def _holds_of_task(self, task: object) -> list[Hold]:
         holds = [reference() for reference in self._holds_by_task.get(task, ())]
         return [hold for hold in holds if hold is not None and hold in _holds and not hold.claim.is_inherited()]
 
-    def set_owner(self, hold: "Hold", owner: object) -> None:
+    def set_owner(self, hold: Hold, owner: object) -> None:
         """The owner must be the caller, or None."""
         if self.is_async and owner is not None:
             self._holds_by_task[owner] = [weakref.ref(each) for each in (*self._holds_of_task(owner), hold)]
         hold.owner = owner
 
-    def holds_around_caller(self) -> "list[Hold]":
+    def holds_around_caller(self) -> list[Hold]:
         """Those of holds_of_caller() that the caller is inside. A task serves one request, so it is inside all of them."""
         return [hold for hold in self.holds_of_caller() if self.is_async or hold.entry_number in _entered.get()]
 
@@ -278,18 +276,18 @@ class Scope:
     """Where a call runs: on the connection, or under a lock."""
 
     client: Client
-    hold: "Hold | None" = None
-    beside: "tuple[Hold, ...]" = ()  # locks of the same thread in other contexts, which fence a read or write too
+    hold: Hold | None = None
+    beside: tuple[Hold, ...] = ()  # locks of the same thread in other contexts, which fence a read or write too
 
-    def _innermost(self, holds: "list[Hold]") -> "Hold | None":
+    def _innermost(self, holds: list[Hold]) -> Hold | None:
         inside = [hold for hold in holds if self.hold is None or self.hold in hold.outer]
         return max(inside, key=lambda hold: hold.entry_number) if inside else self.hold
 
-    def around_caller(self) -> "Scope":
+    def around_caller(self) -> Scope:
         """Narrows the scope to the innermost lock whose block the caller is in. A new lock is nested in that one."""
         return Scope(self.client, self._innermost(self.client.holds_around_caller()))
 
-    def of_caller(self) -> "Scope":
+    def of_caller(self) -> Scope:
         """The scope of a read or write. The thread's blocks in other contexts count too, because they may be the caller's."""
         if not (holds := self.client.holds_of_caller()):
             return self
@@ -424,7 +422,7 @@ class LockRequest:
     def __str__(self) -> str:
         return f"{self.call} {self.path}"
 
-    def block_of_caller(self) -> "Claim":
+    def block_of_caller(self) -> Claim:
         blocks, caller = self.blocks.copy(), self.scope.client.current_owner()
         if own := [claim for claim, owner in blocks.items() if owner is caller]:
             return own[-1]
@@ -474,7 +472,7 @@ class Claim(Resource):
         super().abandon()
         self.client.claims.discard(self.op)
 
-    def next_term(self, owner: object) -> "Steps[Hold | None]":
+    def next_term(self, owner: object) -> Steps[Hold | None]:
         """Ends the current term, and waits for another. Returns None when a campaign is complete."""
         if self.has_ended:
             return None
@@ -525,7 +523,7 @@ class Claim(Resource):
                 logger.warning("%s: waiting for the caller's own earlier acquire(); locks are not reentrant, so release "
                                "that handle", self.request)
 
-    def acquire(self, for_block: bool) -> "Steps[Hold]":
+    def acquire(self, for_block: bool) -> Steps[Hold]:
         owner = self.caller if for_block else None
         if not for_block and self.request.min_hold is not None:
             raise BadArguments(f"{self.request}: min_hold is only for a block; use `with` instead of acquire()")
@@ -735,7 +733,7 @@ class Registration(Resource):
         super().abandon()
         self._cancel_finalizer()
 
-    def _wait(self, condition: Callable[[], bool], deadline: float = math.inf) -> "Steps[Hold | None]":
+    def _wait(self, condition: Callable[[], bool], deadline: float = math.inf) -> Steps[Hold | None]:
         """Also stops waiting at the loss of the caller's lock, or of the one that this was started through. Returns that lock."""
         holds = [hold for hold in (*self.client.holds_of_caller(), self._scope.hold) if hold and not hold.has_ended()]
 
@@ -815,7 +813,7 @@ def leader_state(found: list[bytes] | Error) -> LeaderState:
     return LeaderState(error=found) if isinstance(found, Error) else LeaderState(_native.text(found[0]))
 
 
-class Subscription(Registration, Generic[T]):
+class Subscription[T](Registration):
     """A watch. The library keeps only its latest state."""
 
     def __init__(self, scope: Scope, call: str, path: str, convert: Callable[[list[bytes] | Error], T]) -> None:

@@ -6,7 +6,7 @@ import sys
 import threading
 import weakref
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, Generic, Self, TypeVar, cast
+from typing import Any, Self, cast
 
 from . import _core
 from ._errors import Closed
@@ -33,9 +33,8 @@ from ._values import (
 )
 from ._waiting import run
 
-T = TypeVar("T")
 _this_thread = threading.local()
-_WITH_INSTRUCTIONS = {dis.opmap.get(name) for name in ("BEFORE_WITH", "LOAD_SPECIAL")}  # the second since Python 3.14
+_WITH_INSTRUCTION = dis.opmap["LOAD_SPECIAL"]
 
 
 def _current_owner() -> object:
@@ -63,12 +62,12 @@ class _GuardedExit:
         bound = functools.partial(self._method, manager)
         # Other code may drop the method while the work runs, or use it for several blocks.
         caller = sys._getframe().f_back
-        if caller and caller.f_code.co_code[caller.f_lasti] in _WITH_INSTRUCTIONS:
+        if caller and caller.f_code.co_code[caller.f_lasti] == _WITH_INSTRUCTION:
             _this_thread.exit = weakref.ref(bound)
         return bound
 
 
-def _guarded(method: T) -> T:
+def _guarded[T](method: T) -> T:
     return cast(T, _GuardedExit(method))
 
 
@@ -104,7 +103,7 @@ class Lock(_core.LockBase):
     def __init__(self, request: _core.LockRequest) -> None:
         self._request = request
 
-    def acquire(self) -> "Held":
+    def acquire(self) -> Held:
         """Waits for the lock, and returns a handle that any thread may release.
 
         The lock belongs to no thread: only the handle's own calls are fenced, and a second acquire() waits for the first.
@@ -114,14 +113,14 @@ class Lock(_core.LockBase):
         """
         return self._take(_core.Claim(self._request), for_block=False)
 
-    def _take(self, claim: _core.Claim, for_block: bool) -> "Held":
+    def _take(self, claim: _core.Claim, for_block: bool) -> Held:
         try:
             return Held(run(claim.acquire(for_block)))
         except BaseException:
             claim.abandon()
             raise
 
-    def __enter__(self) -> "Held":
+    def __enter__(self) -> Held:
         claim = _core.Claim(self._request)
         _end_with_block(self, claim, claim=claim)
         return self._take(claim, for_block=True)
@@ -179,7 +178,7 @@ class InstanceRegistration(_Registered):
         run(self._instance.set_healthy(is_healthy, timeout))
 
 
-class Watch(_Registered, Generic[T]):
+class Watch[T](_Registered):
     """An iterator over the current state and each later one. It ends when it or its connection is closed.
 
     A slow reader misses intermediate states, but never the latest. It raises LockLost at the loss of the lock that the
@@ -241,7 +240,7 @@ class Calls:
         """
         return Lock(_core.LockRequest(self._scope, "semaphore", path, timeout, cancel, permits))
 
-    def lead(self, path: str, work: "Callable[[Held], object]", *, shutdown: Event | None = None) -> None:
+    def lead(self, path: str, work: Callable[[Held], object], *, shutdown: Event | None = None) -> None:
         """Waits to be elected and calls work(held). After each loss, it campaigns again and calls it again.
 
         Returns when `work` returns without a loss, or after `shutdown` is set, which a signal handler may do. That makes

@@ -8,11 +8,10 @@ import os
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import KW_ONLY, dataclass, field
-from typing import Literal, Protocol, Self, TypeVar, get_args
+from typing import Literal, Protocol, Self, get_args
 
 from ._errors import BadArguments, Error
 
-T = TypeVar("T")
 Data = bytes | bytearray | memoryview
 File = str | os.PathLike[str]
 # These four are in the order of the C++ enumerations.
@@ -214,7 +213,7 @@ def _wrong_type(name: str, expected: str, value: object, hint: str = "") -> Type
     return TypeError(f"{name} must be {expected}, not {type(value).__name__}{hint}")
 
 
-def _typed(name: str, value: object, kind: type[T]) -> T:
+def _typed[T](name: str, value: object, kind: type[T]) -> T:
     if not isinstance(value, kind) or (kind is int and isinstance(value, bool)):
         raise _wrong_type(name, kind.__name__, value)
     return value

@@ -10,17 +10,14 @@ import time
 import weakref
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, TypeVar, cast
+from typing import cast
+lazy import asyncio  # slow to import, and programs with threads do not need it
 
 from . import _native
 from ._errors import Rejected
 from ._native import library
 from ._values import Event
 
-if TYPE_CHECKING:
-    import asyncio
-
-T = TypeVar("T")
 Stops = tuple[tuple[Event, int], ...]  # events of the program, each with the operation that it stops
 
 # An Event has no descriptor. Polling takes none of its locks, so a signal handler may set it.
@@ -52,7 +49,7 @@ class Wait:
         return min(max(0, self.deadline - time.monotonic()), _EVENT_POLL_SECONDS if self.stops else math.inf)
 
 
-Steps = Generator[Wait, None, T]
+type Steps[T] = Generator[Wait, None, T]
 
 
 def _open_queue(queue: int) -> int:
@@ -81,7 +78,7 @@ def _block(wait: Wait) -> None:
         native.paddock_queue_free(queue)
 
 
-def run(steps: Steps[T]) -> T:
+def run[T](steps: Steps[T]) -> T:
     try:
         wait = next(steps)
         while True:
@@ -100,7 +97,7 @@ def run(steps: Steps[T]) -> T:
 class _LoopQueue:
     """The queue of one event loop. The loop's reader keeps it alive, so it is freed when the loop closes."""
 
-    def __init__(self, loop: "asyncio.AbstractEventLoop") -> None:
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
         self.loop = loop
         self.handle = _native.new_handle()
         self.monitors: dict[int, dict[Monitor, None]] = {}  # by operation, oldest first
@@ -120,7 +117,7 @@ _loop_queues: weakref.WeakValueDictionary[tuple[int, int], _LoopQueue] = weakref
 class Monitor:
     """Calls back once when a wait is over, from the loop and never from the constructor. It belongs to the loop's thread."""
 
-    def __init__(self, loop: "asyncio.AbstractEventLoop", wait: Wait, callback: Callable[[], object]) -> None:
+    def __init__(self, loop: asyncio.AbstractEventLoop, wait: Wait, callback: Callable[[], object]) -> None:
         key = (_native.fork_count(), id(loop))
         self._queue = _loop_queues.get(key) or _loop_queues.setdefault(key, _LoopQueue(loop))
         self._wait, self._callback = wait, callback
@@ -147,8 +144,6 @@ class Monitor:
 
 
 async def _suspend(wait: Wait) -> None:
-    import asyncio  # slow to import, and programs with threads do not need it
-
     over = asyncio.Event()
     monitor = Monitor(asyncio.get_running_loop(), wait, over.set)
     try:
@@ -157,7 +152,7 @@ async def _suspend(wait: Wait) -> None:
         monitor.cancel()
 
 
-async def run_async(steps: Steps[T]) -> T:
+async def run_async[T](steps: Steps[T]) -> T:
     try:
         wait = next(steps)
         while True:

@@ -17,7 +17,7 @@ import asyncio
 import inspect
 import sys
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping
-from typing import Any, Generic, Self, TypeVar
+from typing import Any, Self
 
 from . import _core
 from ._errors import Closed
@@ -47,9 +47,7 @@ from ._waiting import Monitor, run_async
 
 __all__ = ["Calls", "Connection", "Held", "InstanceRegistration", "KeptNode", "Lock", "Membership", "Watch", "connect"]
 
-T = TypeVar("T")
-R = TypeVar("R", bound="_Registered")
-_Call = Coroutine[Any, Any, T]
+type _Call[T] = Coroutine[Any, Any, T]
 _WRONG_WORK = "paddock.aio's lead() needs an `async def` function"
 
 
@@ -86,8 +84,7 @@ class _CancelAtLoss:
     def _warn(self) -> None:
         # A second cancellation would abort the work's `finally` clauses.
         if not self._hold.has_ended() and not self._hold.owner_saw_shutdown:
-            logger.warning("%s, but its work still runs %d s after it was cancelled; call held.check() before each action, and "
-                           "use asyncio.timeout() instead of wait_for(), which can drop a cancellation in Python 3.11",
+            logger.warning("%s, but its work still runs %d s after it was cancelled; call held.check() before each action",
                            self._hold.loss(), _core.WARNING_SECONDS)
 
     def _stop_monitoring(self) -> None:
@@ -108,11 +105,8 @@ class _CancelAtLoss:
             if isinstance(error, asyncio.CancelledError) and not self.is_task_cancelled():
                 raise self._hold.loss() from error
 
-    async def run_term(self, work: "Callable[[Held], Awaitable[object]]") -> BaseException | None:
-        """Runs a leader's work, in a task that the campaign's task awaits. Returns an exception that would stop the loop.
-
-        Before Python 3.13, a failed TaskGroup leaves its task marked as cancelled, which would end the campaign at a loss.
-        """
+    async def run_term(self, work: Callable[[Held], Awaitable[object]]) -> BaseException | None:
+        """Runs a leader's work, in a task that the campaign's task awaits. Returns an exception that would stop the loop."""
         self._hold.client.set_owner(self._hold, asyncio.current_task())
         try:
             self._hold.check()
@@ -139,15 +133,14 @@ class Lock(_core.LockBase):
     the connection belong to the lock, as those of Held do. A loss cancels the block, which then raises LockLost.
 
     If the work still runs 2 s after its cancellation, a warning names the lock. It is not cancelled again, because that would
-    abort its `finally` clauses. Before Python 3.13, a block that has caught the failure of a TaskGroup can raise CancelledError
-    instead of LockLost.
+    abort its `finally` clauses.
     """
 
     def __init__(self, request: _core.LockRequest) -> None:
         self._request = request
         self._blocks: dict[_core.Claim, tuple[object, _CancelAtLoss]] = {}  # each with the frame that has entered it
 
-    async def acquire(self) -> "Held":
+    async def acquire(self) -> Held:
         """Waits for the lock, and returns a handle that any task may release.
 
         The lock belongs to no task: a loss cancels nothing, only the handle's own calls are fenced, and a second acquire()
@@ -155,7 +148,7 @@ class Lock(_core.LockBase):
         """
         return Held(await run_async(_core.Claim(self._request).acquire(for_block=False)))
 
-    async def __aenter__(self) -> "Held":
+    async def __aenter__(self) -> Held:
         caller = sys._getframe().f_back
         hold = await run_async(_core.Claim(self._request).acquire(for_block=True))
         self._blocks[hold.claim] = caller, _CancelAtLoss(hold)
@@ -191,7 +184,7 @@ class _Registered:
         await run_async(self._registration.end(error))
 
 
-class _Opening(Coroutine[Any, Any, R]):
+class _Opening[R: _Registered](Coroutine[Any, Any, R]):
     """A coroutine that opens a registration or watch, and that `async with` also accepts."""
 
     def __init__(self, registered: R) -> None:
@@ -237,7 +230,7 @@ class InstanceRegistration(_Registered):
         await run_async(self._instance.set_healthy(is_healthy, timeout))
 
 
-class Watch(_Registered, Generic[T]):
+class Watch[T](_Registered):
     """An asynchronous iterator over the current state and each later one. See paddock.Watch."""
 
     def __init__(self, subscription: _core.Subscription[T]) -> None:
@@ -288,7 +281,7 @@ class Calls:
         """Like lock(), but admits `permits` holders. All of them must give the same number."""
         return Lock(_core.LockRequest(self._scope, "semaphore", path, timeout, cancel, permits))
 
-    async def lead(self, path: str, work: "Callable[[Held], Awaitable[object]]", *, shutdown: Event | None = None) -> None:
+    async def lead(self, path: str, work: Callable[[Held], Awaitable[object]], *, shutdown: Event | None = None) -> None:
         """Waits to be elected and awaits work(held) in a new task. A loss cancels it, and the campaign starts again.
 
         To end it, cancel the task or set `shutdown`. That cancels the work too, unless it has already seen is_lost() become

@@ -12,13 +12,11 @@ greenlets keep running. The server belongs to the process that created it, and e
 import ctypes
 import os
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, NoReturn, Self
+from typing import NoReturn, Self
 
 from . import _core, _native, _waiting
 from ._errors import BadArguments, Error, Forked
-
-if TYPE_CHECKING:
-    from . import Connection, aio
+lazy from . import Connection, aio
 
 __all__ = ["Server"]
 
@@ -63,7 +61,7 @@ class Server:
             self._addresses[client] = self._call("address", *name)[0].decode()
         return self._addresses[client]
 
-    def expire_session(self, client: "str | Connection | aio.Connection | None" = None) -> None:
+    def expire_session(self, client: str | Connection | aio.Connection | None = None) -> None:
         """Ends the sessions at address(client), that of a Paddock connection, or all. Their ephemeral nodes are deleted.
 
         It then waits until the clients that were connected and are not cut off have new sessions. Some libraries start

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Sends one seeded random corpus to Apache ZooKeeper and to the server under test and compares all they say.
 
   run.py SERVER [--servers 3] [--oracle apache-3.9.5] [--seed N] [--operations N] [--directory DIR]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The differential test's judge: what it must call different, and what it must not."""
 import sys
 import unittest

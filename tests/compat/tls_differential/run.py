@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Gives Apache ZooKeeper and Paddock the same TLS configurations, and compares whom they admit on the client and peer ports.
 
   run.py SERVER [--short] [--apache apache-3.10.0] [--record FILE] [--only TEXT] [--directory DIR]

@@ -1,5 +1,5 @@
 # A project of its own, which ../facade.py tests: libpaddock.so and the programs of this directory under ThreadSanitizer.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(sanitized_facade LANGUAGES CXX)
 
 add_compile_options(-fsanitize=thread -O0 -g1 -w)

@@ -1,6 +1,6 @@
 # A project of its own, which ../sanitized.py tests: the client library and the programs of this directory, with the
 # sanitizer named by SANITIZER. The presets of Paddock use clang for sanitizers, which does not have the fault of g++ 12.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(sanitized_client LANGUAGES CXX)
 
 add_compile_options(-fsanitize=${SANITIZER} -O0 -g1 -w)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Removes each check of checks.mutants in turn, and requires test_isolation to fail. The format is that of scripts/mutants.
 
   mutants.py --check     only checks that each mutant applies to the sources
