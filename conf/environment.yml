@@ -35,4 +35,5 @@ dependencies:
   - zlib
   # Tests
   - catch2
+  - openjdk >=25
   - pkg-config

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 4.4)
+cmake_minimum_required(VERSION 3.25)
 project(visits LANGUAGES CXX)
 
 find_package(paddock 0.1 REQUIRED)

@@ -32,7 +32,8 @@ function(paddock_wheel_require_compiler)
   if(NOT compiler AND NOT CMAKE_TOOLCHAIN_FILE)
     list(GET names 0 name)
     paddock_wheel_boost_package(boost)
-    paddock_wheel_missing("the compiler ${name}" "g++;${boost};libfmt-dev;libssl-dev;nlohmann-json3-dev" "CXX selects another compiler. ")
+    paddock_wheel_missing("the compiler ${name}" "${boost};libfmt-dev;libssl-dev;nlohmann-json3-dev"
+      "Also install GCC 16 or clang 22; CXX selects the compiler. ")
   endif()
 endfunction()
 

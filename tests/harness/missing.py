@@ -16,7 +16,7 @@ PROGRAMS = {
     "cc": "gcc", "gcc": "gcc", "curl": "curl", "git": "git", "ip": "iproute2", "nc": "netcat-openbsd", "openssl": "openssl",
     "patch": "patch", "patchelf": "patchelf", "pkg-config": "pkg-config", "ps": "procps", "strace": "strace", "tmux": "tmux", "clang++-22": "clang-22",
     "rclone": "rclone", "spin": "spin", "fuse-overlayfs": "fuse-overlayfs", "/usr/bin/etcdctl": "etcd-client",
-    "java": "default-jdk-headless", "javac": "default-jdk-headless", "keytool": "default-jdk-headless",
+    "java": "openjdk-25-jdk-headless", "javac": "openjdk-25-jdk-headless", "keytool": "openjdk-25-jdk-headless",
     "/usr/sbin/kdb5_util": "krb5-kdc", "/usr/sbin/kadmin.local": "krb5-admin-server", "kinit": "krb5-user",
     "/usr/share/zookeeper/bin/zkCli.sh": "zookeeper", "/usr/share/zookeeper/bin/zkServer.sh": "zookeeper",
     "/usr/lib/zookeeper/bin/cli_mt": "zookeeper-bin", "ss": "iproute2", "tc": "iproute2",

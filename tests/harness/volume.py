@@ -26,6 +26,7 @@ from typing import NamedTuple
 from . import volume_device
 
 CLONE_NEWNS = 0x20000
+MFD_CLOEXEC = 1
 PROGRAMS = ("losetup", "mkfs.ext4", "mount", "nsenter")
 
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -87,7 +88,7 @@ class Volume:
         except OSError as error:
             _skip(f"/dev/fuse: {error.strerror}")
         with open(fuse, "rb", buffering=0), tempfile.TemporaryFile(dir=self.path.parent) as content, \
-                open(os.memfd_create("volume"), "r+b") as shared:
+                open(_libc.memfd_create(b"volume", MFD_CLOEXEC), "r+b") as shared:
             options = f"fd={fuse},rootmode=100000,user_id=0,group_id=0,max_read={volume_device.OPERATION_BYTES}"
             if _libc.mount(b"volume", os.fsencode(backing), b"fuse", 0, options.encode()) != 0:
                 _skip(f"permission to mount FUSE: {os.strerror(ctypes.get_errno())}")

@@ -879,7 +879,7 @@ class Tasks(BothApis, Case, unittest.IsolatedAsyncioTestCase):
         with self.assertLogs("paddock", "WARNING") as logged:
             await asyncio.gather(block(), self.zk.lead("/e", lambda _: work("/e")))
         self.assertCountEqual(finished, ["/e", "/l"])
-        self.assertIn("asyncio.timeout()", str(logged.output))
+        self.assertIn("call held.check()", str(logged.output))
 
     async def test_the_programs_own_cancellation_survives_a_simultaneous_loss(self):
         async def work(_):

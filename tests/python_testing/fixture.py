@@ -10,11 +10,11 @@ import signal
 import subprocess
 import sys
 import textwrap
+import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.missing import skip_for
 from harness.servers import free_port
 from manual.pages import TOP, code_blocks
 
@@ -25,7 +25,7 @@ LOOPBACK, LISTENING = "0100007F", "0A"  # in /proc/net/tcp
 def require(*packages):
     for package in packages:
         if not importlib.util.find_spec(package.removeprefix("pytest-")):
-            skip_for(package, f"python3-{package}")
+            raise unittest.SkipTest(f"needs the Python module {package} (tests/requirements.txt)")
 
 
 def listening_hosts(pids):

@@ -11,6 +11,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import sysconfig
 import tempfile
 import zipfile
 from pathlib import Path
@@ -30,8 +31,10 @@ class InstallCase(cases.ServerCase):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         self.bin = self.home / "my venv/bin"
         self.environment = {name: value for name, value in os.environ.items() if name not in ("PYTHONPATH", "PADDOCKD")}
-        # pip, pytest and kazoo are the system's.
-        self.run_command(sys.executable, "-m", "venv", "--without-pip", "--system-site-packages", self.bin.parent)
+        self.run_command(sys.executable, "-m", "venv", "--without-pip", self.bin.parent)
+        # pip, pytest and kazoo are those of the tests.
+        [packages] = self.bin.parent.glob("lib/python*/site-packages")
+        (packages / "tests.pth").write_text(sysconfig.get_path("purelib"))
 
     def run_command(self, *words, status=0, **variables):
         done = subprocess.run(words, cwd=self.home, env=self.environment | variables, text=True, check=False,
@@ -129,7 +132,7 @@ class Source(InstallCase):
         hidden = " ".join(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("fmt", "nlohmann_json"))
         self.assertIn("sudo apt install libfmt-dev nlohmann-json3-dev\n", self.install("./checkout/client/python", status=1, CMAKE_ARGS=hidden))
         self.assertRegex(self.install("./checkout/client/python", status=1, CXX="/nonexistent/g++"),
-                         r"sudo apt install g\+\+ libboost\S*-dev libfmt-dev libssl-dev nlohmann-json3-dev\n")
+                         r"sudo apt install libboost\S*-dev libfmt-dev libssl-dev nlohmann-json3-dev\n")
 
 
 if __name__ == "__main__":

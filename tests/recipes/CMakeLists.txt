@@ -55,13 +55,13 @@ if(TARGET paddockd AND NOT PADDOCK_SANITIZE)
   set_tests_properties(leadership_apache PROPERTIES TIMEOUT 1000 ENVIRONMENT PADDOCK_TEST_LIMIT_S=900)
 endif()
 
-# Projects of their own, built with the user's compiler: the client library under a sanitizer, and the manual's examples.
+# Projects of their own: the client library under a sanitizer, built with the compiler of the packages, and the manual's examples.
 if(TARGET paddockd AND NOT PADDOCK_SANITIZE)
   function(paddock_sanitized_client_test name sanitizer)
     paddock_directory_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/sanitized.py" $<TARGET_FILE:paddockd>
-      --build "${CMAKE_BINARY_DIR}/${name}" --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}" ${ARGN})
+      --build "${CMAKE_BINARY_DIR}/${name}" --cmake "${CMAKE_COMMAND}" --compiler /usr/bin/g++ ${ARGN})
     paddock_prerequisite(${name} COMMAND tests/runner/build project tests/recipes/library "${CMAKE_BINARY_DIR}/${name}"
-      -DSANITIZER=${sanitizer} "-DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER}" --target natural_calls blocking_calls)
+      -DSANITIZER=${sanitizer} -DCMAKE_CXX_COMPILER=/usr/bin/g++ -DPADDOCK_DISTRIBUTION_COMPILER=ON --target natural_calls blocking_calls)
     set_tests_properties(${name} PROPERTIES LABELS sanitizer PROCESSORS 2 TIMEOUT 1900 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1800)
   endfunction()
   paddock_sanitized_client_test(client_under_asan address)

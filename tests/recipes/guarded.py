@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import cases  # noqa: E402
+from harness import cases, pidfd  # noqa: E402
 from harness.proxy import Proxy  # noqa: E402
 from harness.servers import Server, free_port  # noqa: E402
 from kazoo.client import KazooClient
@@ -53,14 +53,14 @@ class Guarded(cases.ServerCase):
         pids = [int(word) for word in holder.stdout.readline().split()]
         self.assertTrue(pids, "" if pids else holder.stderr.read())
         for pid in pids:
-            handle = os.pidfd_open(pid)
+            handle = pidfd.open_process(pid)
             self.addCleanup(os.close, handle)
             self.addCleanup(self.kill_if_left, handle)
         return holder, pids
 
     def kill_if_left(self, handle):
         try:
-            signal.pidfd_send_signal(handle, signal.SIGKILL)
+            pidfd.send_signal(handle, signal.SIGKILL)
         except ProcessLookupError:
             pass
 

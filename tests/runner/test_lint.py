@@ -210,7 +210,7 @@ class Tidy(ProjectCase):
         self.write("server/exempt.h", "int ExemptName();\n")
         self.write("server/a.cpp", f'#include "exempt.h"\n{text}')
         with self.skipping_missing_linters(), mock.patch.multiple(tidy, TOP=self.top, BUILD=self.top / "build"):
-            program = checkers.from_system("clang-tidy-14", "clang-tidy")
+            program = checkers.from_system("clang-tidy-22")
             return tidy.check(program, tidy.Unit("a", ["-std=c++23"], ["server/a.cpp"]))
 
     def test_only_findings_in_the_checked_files_count(self):

@@ -3,8 +3,12 @@
 import os
 import select
 import subprocess
+import sys
 import time
+from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import pidfd
 from shell_case import PATIENCE_S, ShellCase, cases, main
 
 LOCK = ("lock", "job", "--min-hold", "1h")
@@ -21,7 +25,7 @@ class MinimumHold(ShellCase):
         """Returns `paddock` and its znode, once the job has exited with 7 and its supervisor has reported that."""
         holder = self.start(*LOCK, "--", "sh", "-c", "echo $PPID $PADDOCK_NODE; exit 7")
         supervisor, node = holder.stdout.readline().split()
-        ended = os.pidfd_open(int(supervisor))
+        ended = pidfd.open_process(int(supervisor))
         self.addCleanup(os.close, ended)
         self.assertTrue(select.select([ended], [], [], PATIENCE_S)[0])
         return holder, node
