@@ -49,7 +49,7 @@ class Run {
   Run(const RunOptions& options, Random random)
       : machine_(random.next()),
         trace_(options.trace),
-        world_(servers_of(options, Random(random.next())), trace_, Random(random.next())),
+        world_{servers_of(options, Random(random.next())), trace_, Random(random.next())},
         stage_(world_, plan_of(options, Random(random.next()), world_.knobs)),
         vexation_(
             stage_, programs_, [this] { add_program(); }, Random(random.next())),

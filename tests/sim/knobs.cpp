@@ -198,8 +198,8 @@ void draw_failover(Random& random, Knobs& knobs) {
 
 int64_t Delay::draw_ns(Random& random) const {
   const int64_t most = random.one_in(rare) ? worst_us : typical_us * 2;
-  return 1000 * static_cast<int64_t>(random.below(static_cast<uint64_t>(most) + 1)) +
-         static_cast<int64_t>(random.below(1000));
+  const auto us = static_cast<int64_t>(random.below(static_cast<uint64_t>(most) + 1));
+  return 1000 * us + static_cast<int64_t>(random.below(1000));
 }
 
 Knobs draw_knobs(Random random, int forced_voters) {

@@ -94,7 +94,7 @@ struct QuorumLost {};
 class Run {
  public:
   Run(const RunOptions& options, Random random)
-      : trace_(options.trace), world_(knobs_of(options, Random(random.next())), trace_, Random(random.next())) {
+      : trace_(options.trace), world_{knobs_of(options, Random(random.next())), trace_, Random(random.next())} {
     if (options.variation != 0) random = Random(random.next() + static_cast<uint64_t>(options.variation));
     world_.mesh = std::make_unique<ElectionMesh>(world_);
     world_.rules = std::make_unique<Rules>(world_);

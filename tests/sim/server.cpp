@@ -68,7 +68,7 @@ Server::Server(World& world, ServerId id, Random random)
     : world_(world),
       id_(id),
       random_(random),
-      clock_(draw_drift(random_, world.knobs), static_cast<int64_t>(random_.below(1'000'000))),
+      clock_{draw_drift(random_, world.knobs), static_cast<int64_t>(random_.below(1'000'000))},
       disk_(world.scheduler, world.knobs, Random(random_.next())),
       files_(draw_files(world.knobs, id, random_)),
       learners_(world, *this),

@@ -29,8 +29,12 @@ constexpr int kChildren = 3;
 std::string Workload::parent() {
   return fmt::format("/p{}", random_.below(static_cast<uint64_t>(knobs_.paths)));
 }
+std::string Workload::child() {
+  const std::string above = parent();
+  return fmt::format("{}/c{}", above, random_.below(kChildren));
+}
 std::string Workload::node() {
-  return random_.one_in(3) ? parent() : fmt::format("{}/c{}", parent(), random_.below(kChildren));
+  return random_.one_in(3) ? parent() : child();
 }
 std::string Workload::data() {
   return fmt::format("{:x}", random_.next() >> (8 * random_.below(8)));
@@ -49,8 +53,7 @@ Request Workload::create() {
     path = fmt::format("{}/{}", parent(), kSequential);
   } else if (kind < 6 && knobs_.ephemerals) {
     mode = kind < 4 ? CreateMode::ephemeral : CreateMode::ephemeral_sequential;
-    path = fmt::format("{}/{}", parent(),
-                       kind < 4 ? "c" + std::to_string(random_.below(kChildren)) : kSequential);
+    path = kind < 4 ? child() : fmt::format("{}/{}", parent(), kSequential);
   }
   const std::string content = data();
   const client::CreateRequest request{path, content, acl(), static_cast<int32_t>(mode)};
@@ -136,8 +139,7 @@ Request Workload::next() {
     return with_path(OpCode::set_data, path, jute::encoded(client::SetDataRequest{path, content, version}));
   }
   if (kind < 58) {
-    const std::string path =
-        random_.one_in(4) ? node() : fmt::format("{}/c{}", parent(), random_.below(kChildren));
+    const std::string path = random_.one_in(4) ? node() : child();
     return with_path(OpCode::remove, path, jute::encoded(client::DeleteRequest{path, -1}));
   }
   if (kind < 64 && knobs_.multis) return multi();

@@ -24,6 +24,7 @@ class Workload {
 
  private:
   std::string parent();
+  std::string child();
   std::string node();
   std::string data();
   Request create();
