@@ -1,6 +1,7 @@
 """The CAs, server keys and client certificates of the comparison, and the HTTP server that publishes what is revoked."""
 import functools
 import ssl
+import subprocess
 import time
 
 from harness.keys import run
@@ -19,6 +20,12 @@ ODD_CAS = ["expired_ca", "version_1_ca", "unmarked_ca", "brainpool_ca"]
 def key_options(key):
     kind, _, parameter = key.partition(":")
     return ["-newkey", "ec", "-pkeyopt", f"ec_paramgen_curve:{parameter}"] if kind == "ec" else ["-newkey", key]
+
+
+@functools.cache
+def machine_ciphers():
+    """The suites of the OpenSSL that Paddock uses. Python may bring another build, with suites that Paddock cannot have."""
+    return subprocess.check_output(["openssl", "ciphers", "ALL:!aNULL:@SECLEVEL=0"], text=True).strip()
 
 
 class Certificates:
@@ -162,7 +169,7 @@ class Certificates:
         """It verifies the server as a real client does, but presents any certificate, however weak."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.load_verify_locations(self.path("company"))
-        context.set_ciphers("ALL:!aNULL:@SECLEVEL=0")
+        context.set_ciphers(f"{machine_ciphers()}:@SECLEVEL=0")
         if offer != "both":
             context.minimum_version = context.maximum_version = {"1.2": ssl.TLSVersion.TLSv1_2, "1.3": ssl.TLSVersion.TLSv1_3}[offer]
         if name != "anonymous":
