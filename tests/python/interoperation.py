@@ -2,6 +2,7 @@
 """The Python package with TLS and logins, and beside kazoo, Curator and Spring: interoperation.py SERVER"""
 import os
 import re
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -77,7 +78,11 @@ class Security(LoginCase):
         _, port, _ = self.start_with_tls()
         # This handler runs after the clean-up that `import ssl` registers. A connection that is open by then can crash.
         handler = "import ctypes; libc = ctypes.CDLL(None); libc.__cxa_atexit(libc._exit, ctypes.c_void_p(4), None); import ssl"
-        for ending, code in (("held.release(); zk.close()", 4), ("zk.close()", 4), ("", 3)):
+        # Some builds of OpenSSL have no such clean-up, so all handlers must run.
+        probe = "import ctypes, ssl; ctypes.CDLL('libcrypto.so.3').OPENSSL_atexit(ctypes.CDLL(None).abort)"
+        status = subprocess.run([sys.executable, "-c", probe], check=False).returncode
+        while_open = {-signal.SIGABRT: 3, 0: 4}[status]
+        for ending, code in (("held.release(); zk.close()", 4), ("zk.close()", 4), ("", while_open)):
             program = self.program(f"""
                 paddock._native.logger.disabled = True
                 zk = paddock.connect(hosts, tls=paddock.TlsFiles("keys/ca.pem", "keys/client.pem"))
