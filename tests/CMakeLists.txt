@@ -137,9 +137,9 @@ if(PADDOCK_PYTHON)
   paddock_add_test(NAME new_files_tidy COMMAND ${tidy})
   paddock_add_test(NAME changed_files_tidy COMMAND ${tidy} --since ${PADDOCK_PREVIOUS_RELEASE})
   # The packages are built with the distribution's compiler, which is older than a checkout's.
-  paddock_add_test(NAME default_compiler COMMAND ${PADDOCK_PYTHON} "${runner}/warnings_check.py")
+  paddock_add_test(NAME distribution_compiler COMMAND ${PADDOCK_PYTHON} "${runner}/warnings_check.py")
   # Each of these runs as many compilers as the memory allows.
-  set_tests_properties(new_files_tidy changed_files_tidy default_compiler PROPERTIES LABELS unit PROCESSORS 2 TIMEOUT 14400
+  set_tests_properties(new_files_tidy changed_files_tidy distribution_compiler PROPERTIES LABELS unit PROCESSORS 2 TIMEOUT 14400
     RESOURCE_LOCK compilers)
 
   set(mutants ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/mutants")

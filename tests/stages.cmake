@@ -43,7 +43,7 @@ paddock_stage(long
 paddock_stage(asan asan_use_after_return sanitized_*)
 
 paddock_stage(lint
-  new_files changed_files_tidy default_compiler python_types wrong_arrow_* citations manual_form promises case_selection
+  new_files changed_files_tidy python_types wrong_arrow_* citations manual_form promises case_selection
   release_number runner clean_environment lint_check citations_check mutants_check benchmark_method build_scripts system_upgrade)
 
 # The release check adds the rest.
@@ -53,7 +53,7 @@ paddock_stage(mutants mutants_killed isolation_mutants)
 paddock_stage(upgrade *_upgrade upgraded etcd_member_directory_power_cuts etcd_mixed_earlier etcd_mixed_restore
   agent_previous_release facade_older_binary facade_other_libraries manual_jobs_all)
 paddock_stage(package packages_* python_wheel python_source_installs embedded)
-paddock_stage(sources new_files_tidy dev_preset)
+paddock_stage(sources new_files_tidy distribution_compiler dev_preset)
 paddock_stage(platforms fresh_debian_* restricted_machine)
 paddock_stage(faults process/* sim/* recipe_sim/* model/*)
 paddock_stage(peers compat/* interop/* etcd/* manual_private_nodes)
