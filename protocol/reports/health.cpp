@@ -53,6 +53,7 @@ std::vector<Finding> check_server(const ServerReport& report) {
 void complete_from_leader(Reports& reports) {
   const auto found = std::ranges::find_if(reports, is_leader);
   if (found == reports.end()) return;
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the loop below moves the reports.
   const ServerReport leader = *found;
   if (!leader.learners || !leader.membership) return;
   const auto observes = [&leader](int64_t id) { return std::ranges::count(leader.observers, id) > 0; };

@@ -26,6 +26,13 @@ INCLUDE = re.compile(r'^#include "(.*)"', re.MULTILINE)
 # A source that no target compiles is an example program. It gets the compiler options of this file.
 LIKE_AN_EXAMPLE = "client/facade/backend.cpp"
 NEEDS_OTHER_LIBRARIES = ("tests/catch3/",)
+# The wildcards of .clang-tidy also select these checks, which do not fit the project.
+UNSUITABLE_CHECKS = (
+    "bugprone-chained-comparison",  # Catch2's macros expand to one
+    "bugprone-unchecked-optional-access",  # it cannot see a class's invariants, and _GLIBCXX_ASSERTIONS checks each access
+    "bugprone-throwing-static-initialization",  # a constant that cannot be allocated should end the program
+    "performance-enum-size",  # it would change the layout of installed types
+)
 
 
 class Stamps:
@@ -127,7 +134,7 @@ def check(program, unit):
     # clang-tidy compares the ends of names, so this also matches a header that is found through a module's include directory.
     only = json.dumps([{"name": f"/{path}"} for path in unit.files])
     command = [program, f"--config-file={TOP / '.clang-tidy'}", "--quiet", "--warnings-as-errors=*", "--header-filter=.*",
-               f"--line-filter={only}", generated, "--", *unit.options]
+               f"--checks={','.join(f'-{name}' for name in UNSUITABLE_CHECKS)}", f"--line-filter={only}", generated, "--", *unit.options]
     done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
     if done.returncode == 0:
         return ""
@@ -140,7 +147,7 @@ def run(files):
     program = from_system("clang-tidy-22")
     version = re.findall(r"version (\S+)", subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout)
     cache = Path(os.environ.get("PADDOCK_CACHE") or Path.home() / ".cache/paddock")
-    stamps = Stamps(cache / "tidy", f"{version} {(TOP / '.clang-tidy').read_text()}")
+    stamps = Stamps(cache / "tidy", f"{version} {UNSUITABLE_CHECKS} {(TOP / '.clang-tidy').read_text()}")
     files = [path for path in files if not path.startswith(NEEDS_OTHER_LIBRARIES)]
     planned = plan(files, configure(), includers(project_files())) if files else []
     units = [unit for unit in planned if not stamps.of(unit).exists()]

@@ -46,6 +46,7 @@ class AdminDiscovery {
     ask_client_ports();
     if (!has_identities()) open_sessions();
     std::vector<AdminAddress> candidates;
+    candidates.reserve(given.hosts.size());
     for (const HostPort& host : given.hosts) candidates.push_back({{host}, given.is_secure, given.commands});
     return choose(candidates, !port_.uses_profile() || shell_.options().scope->names_admin(given));
   }
@@ -68,6 +69,7 @@ class AdminDiscovery {
                          "Cannot find the admin port (--admin HOST:PORT names it): " + session_faults_);
     }
     std::vector<AdminAddress> candidates;
+    candidates.reserve(hosts_.size());
     for (const HostPort& host : hosts_) candidates.push_back({{{host.host, kAdminPort}}});
     return choose(candidates, false);
   }

@@ -46,7 +46,8 @@ Status DirectoryAcls::load() {
            fs::weakly_canonical(fs::absolute(directory_, error) / "", error).append("").parent_path();
        at.has_filename() && !at.filename().string().starts_with('.');) {
     path.insert(0, path_piece_of(at.filename().string()));
-    if (!is_export_with_acls(at = at.parent_path())) continue;
+    at = at.parent_path();
+    if (!is_export_with_acls(at)) continue;
     file_ = outer.emplace_back(at / kName);
     prefix_ = path;
   }
