@@ -67,7 +67,7 @@ func openStore() storage.Interface {
 	versioner := storage.APIObjectVersioner{}
 	return must(etcd3.New(client, nil, codec,
 		func() runtime.Object { return &examplev1.Pod{} }, func() runtime.Object { return &examplev1.PodList{} },
-		"/registry", "/pods", schema.GroupResource{Resource: "pods"}, identity.NewEncryptCheckTransformer(),
+		nil, "/registry", "/pods", schema.GroupResource{Resource: "pods"}, identity.NewEncryptCheckTransformer(),
 		etcd3.NewDefaultLeaseManagerConfig(), etcd3.NewDefaultDecoder(codec, versioner), versioner))
 }
 
