@@ -6,19 +6,18 @@
 SERVER: the path of a paddockd, or `apache`. kazoo's harness starts `java`; shim/java starts the server under test instead.
 """
 import argparse
-import importlib.util
 import os
 import shutil
 import signal
 import subprocess
 import sys
-import unittest
 import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from harness.cases import report_skip
+from harness.missing import require_modules
 from harness.servers import APACHE, apache_classpath, free_ports_at
 
 PORTS_PER_SERVER = 10  # kazoo's harness counts them off from the first
@@ -53,9 +52,7 @@ def main():
     parser.add_argument("--servers", type=int, default=1)
     parser.add_argument("--all", action="store_true", help="what is excluded, too")
     options, extra = parser.parse_known_args()
-    lacking = [module for module in MODULES if importlib.util.find_spec(module) is None]
-    if lacking:
-        raise unittest.SkipTest(f"needs the Python modules {', '.join(lacking)} (tests/requirements.txt)")
+    require_modules(*MODULES)
     directory = options.directory.resolve()
     shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True)

@@ -13,7 +13,6 @@ of "COMMAND TEXT N N N N", and prints ZooKeeper's error code for each:
   events                                         prints the number of NodeCreated events
   multiRead PATH COUNT                           only Java; prints the number of results
 """
-import importlib
 import os
 import re
 import select
@@ -62,7 +61,7 @@ def build_drivers(directory):
     for program, package in ("go", "golang-go"), ("npm", "npm"):
         if not shutil.which(program):
             missing.skip_for(program, package)
-    importlib.import_module("kazoo")  # the harness reports a missing module as a skip
+    missing.require_modules("kazoo")
     jars = apache_classpath()
     build("gcc", "-DTHREADED", "-Wall", "-Wextra", "-Werror", SOURCES / "driver.c", "-o", directory / "c", "-lzookeeper_mt")
     build(*jdk_tool("javac"), "-proc:none", "-cp", jars, "-d", directory, SOURCES / "Driver.java")

@@ -4,6 +4,7 @@ Only the programs and modules listed here count, so a misspelled name or a missi
 CI rejects all of these skips (tests/runner/skips.txt).
 """
 import functools
+import importlib.util
 import shutil
 import subprocess
 import sys
@@ -29,6 +30,17 @@ def _reason(what, package):
     return f"needs {what} (Debian: {package})"
 
 
+def _module_reason(name):
+    return f"needs the Python module {name} (tests/requirements.txt)"
+
+
+def require_modules(*names):
+    """For modules that only another process imports."""
+    for name in names:
+        if not importlib.util.find_spec(name):
+            raise unittest.SkipTest(_module_reason(name))
+
+
 def skip_for(what, package):
     """Skips the current case, or the whole program if no case is running."""
     raise unittest.SkipTest(_reason(what, package))
@@ -46,7 +58,7 @@ def reason_to_skip(error):
     if isinstance(error, unittest.SkipTest):
         return str(error)
     if isinstance(error, ModuleNotFoundError) and error.name in MODULES:
-        return f"needs the Python module {error.name} (tests/requirements.txt)"
+        return _module_reason(error.name)
     if isinstance(error, FileNotFoundError) and str(error.filename) in PROGRAMS and not shutil.which(error.filename):
         return _reason(error.filename, PROGRAMS[str(error.filename)])
     return None

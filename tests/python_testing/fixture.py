@@ -4,17 +4,16 @@
   fixture.py SERVER --build BUILD-DIRECTORY [test names]
 """
 import contextlib
-import importlib.util
 import os
 import signal
 import subprocess
 import sys
 import textwrap
-import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
+from harness.missing import require_modules
 from harness.servers import free_port
 from manual.pages import TOP, code_blocks
 
@@ -23,9 +22,7 @@ LOOPBACK, LISTENING = "0100007F", "0A"  # in /proc/net/tcp
 
 
 def require(*packages):
-    for package in packages:
-        if not importlib.util.find_spec(package.removeprefix("pytest-")):
-            raise unittest.SkipTest(f"needs the Python module {package} (tests/requirements.txt)")
+    require_modules(*(package.removeprefix("pytest-") for package in packages))
 
 
 def listening_hosts(pids):
