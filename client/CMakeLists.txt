@@ -2,6 +2,7 @@ paddock_room(client/session LINKS protocol/base protocol/jute protocol/client pr
 paddock_room(client FLAT PCH paddock_pch_asio
   LINKS client/session protocol/base protocol/certs protocol/errands protocol/gssapi protocol/jute protocol/client protocol/sasl
   paddock_asio)
+paddock_export_path(client PUBLIC client/connection)
 paddock_room(client/recipes PCH paddock_pch_asio
   LINKS client client/session protocol/base protocol/jute protocol/client protocol/services paddock_asio)
 paddock_room(client/four_letter PCH paddock_pch_asio LINKS client protocol/reports)

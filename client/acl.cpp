@@ -6,7 +6,7 @@
 
 #include <array>
 
-#include "client/openssl_exit.h"
+#include "client/connection/openssl_exit.h"
 #include "protocol/base/check.h"
 
 namespace paddock::client {

@@ -8,11 +8,11 @@
 #include <type_traits>
 
 #include "client/changes.h"
-#include "client/chroot.h"
-#include "client/event_listeners.h"
-#include "client/link.h"
-#include "client/loop_end.h"
-#include "client/wire.h"
+#include "client/connection/chroot.h"
+#include "client/connection/event_listeners.h"
+#include "client/connection/link.h"
+#include "client/connection/loop_end.h"
+#include "client/connection/wire.h"
 #include "protocol/jute/codec.h"
 
 namespace paddock::client {

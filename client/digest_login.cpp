@@ -4,7 +4,7 @@
 
 #include <random>
 
-#include "client/openssl_exit.h"
+#include "client/connection/openssl_exit.h"
 #include "protocol/sasl/digest_md5_client.h"
 
 namespace paddock::client {

@@ -2,11 +2,11 @@
 
 #include <boost/asio/ssl.hpp>
 
-#include "client/openssl_exit.h"
-#include "client/renewing_tls_context.h"
-#include "client/stream_transport.h"
-#include "client/tls_context.h"
-#include "client/tls_server_name.h"
+#include "client/connection/openssl_exit.h"
+#include "client/connection/renewing_tls_context.h"
+#include "client/connection/stream_transport.h"
+#include "client/connection/tls_context.h"
+#include "client/connection/tls_server_name.h"
 
 namespace paddock::client {
 namespace {

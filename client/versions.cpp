@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "client/chroot.h"
-#include "client/wire.h"
+#include "client/connection/chroot.h"
+#include "client/connection/wire.h"
 #include "protocol/jute/codec.h"
 
 namespace paddock::client {

@@ -5,10 +5,10 @@
 #include <array>
 #include <limits>
 
+#include "client/connection/openssl_exit.h"
 #include "client/digest_login.h"
 #include "client/facade/core.h"
 #include "client/kerberos_login.h"
-#include "client/openssl_exit.h"
 #include "client/recipes/private_locks.h"
 #include "client/tls_transport.h"
 #include "protocol/base/paths.h"

@@ -6,7 +6,7 @@
 #include <boost/asio/write.hpp>
 #include <future>
 
-#include "client/stream_transport.h"
+#include "client/connection/stream_transport.h"
 #include "protocol/client/records.h"
 #include "protocol/errands/stray_thread.h"
 #include "protocol/jute/codec.h"

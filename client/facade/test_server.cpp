@@ -17,9 +17,9 @@
 #include <random>
 #include <sstream>
 
+#include "client/connection/stream_transport.h"
 #include "client/facade/core.h"
 #include "client/facade/test_proxy.h"
-#include "client/stream_transport.h"
 
 namespace paddock::facade {
 namespace {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "client/tcp_transport.h"
+#include "client/connection/tcp_transport.h"
 
 namespace paddock::client {
 namespace {

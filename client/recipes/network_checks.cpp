@@ -1,9 +1,9 @@
 // The HTTP and TCP checks of health_check.h.
 #include <algorithm>
 
+#include "client/connection/tcp_transport.h"
 #include "client/recipes/check_url.h"
 #include "client/recipes/health_check.h"
-#include "client/tcp_transport.h"
 #include "client/tls_transport.h"
 #include "protocol/base/base64.h"
 #include "protocol/base/text.h"

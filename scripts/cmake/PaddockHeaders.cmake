@@ -23,11 +23,9 @@ paddock_publish(protocol/gssapi acceptor.h credentials.h initiator.h runtime.h)
 paddock_publish(protocol/services agent_details.h consul_locks.h instance_fields.h service_record.h)
 paddock_publish(client/session credentials.h frames.h fresh_reads.h keepalive.h login.h outstanding.h session.h standing.h
   too_large.h watch_registry.h)
-paddock_publish(client acl.h address_order.h blocking_changes.h blocking_client.h blocking_loop.h changes.h chroot.h client.h
-  client_async.h co_await_check.h connect_string.h connection_state.h coroutine.h digest_login.h event_listeners.h
-  failover_probe.h helpers.h host_cycle.h kerberos_login.h limits.h link.h listeners.h loop_end.h operations.h
-  pipelined_reads.h scout.h stream_transport.h tcp_transport.h thread_check.h tls_context.h tls_options.h tls_transport.h
-  transaction.h transport.h versions.h wire.h)
+paddock_publish(client acl.h blocking_changes.h blocking_client.h blocking_loop.h changes.h client.h client_async.h
+  co_await_check.h connect_string.h connection_state.h coroutine.h digest_login.h helpers.h kerberos_login.h limits.h listeners.h
+  operations.h pipelined_reads.h thread_check.h tls_options.h tls_transport.h transaction.h transport.h versions.h)
 paddock_publish(client/recipes background.h barrier.h bell.h blocking.h blocking_base.h blocking_data.h blocking_guard.h
   blocking_locks.h blocking_members.h check_url.h counter.h election.h group.h guard_owner.h health_check.h health_monitor.h
   hold.h instance_picker.h issued_holds.h leader_latch.h lease.h line.h lock.h locking_queue.h multi_lock.h

@@ -1,10 +1,13 @@
 # paddock_sources(result folder): the .cpp files of a room, in its folder and in the folders inside it. A file that does
 # not belong there should not be there. The rooms of the client library, server/admin and server/config have no folders: a
-# folder inside one is another room. Files are sorted by name, whatever their folder, so a file that changes its folder stays in its unity unit.
+# folder inside one is another room, except for client/connection. Files are sorted by name, whatever their folder, so a file that
+# changes its folder stays in its unity unit.
 function(paddock_sources result folder)
   set(patterns "${PROJECT_SOURCE_DIR}/${folder}/*.cpp")
   if(NOT folder IN_LIST PADDOCK_CLIENT_ROOMS AND NOT folder MATCHES "^server/(admin|config|etcd_entry)$")
     list(APPEND patterns "${PROJECT_SOURCE_DIR}/${folder}/*/*.cpp")
+  elseif(folder STREQUAL "client")
+    list(APPEND patterns "${PROJECT_SOURCE_DIR}/client/connection/*.cpp")
   endif()
   file(GLOB found CONFIGURE_DEPENDS ${patterns})
   list(FILTER found EXCLUDE REGEX "/${folder}/port/[^/]*$")  # the I/O of a front end is a room of its own

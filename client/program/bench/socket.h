@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "client/connect_string.h"
-#include "client/tls_context.h"
+#include "client/connection/tls_context.h"
 #include "protocol/base/result.h"
 
 namespace paddock::client::bench {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string>
 
+#include "client/connection/wire.h"
 #include "client/program/offline/file_commands.h"
 #include "client/program/offline/source_tree.h"
 #include "client/program/offline/stopped_store.h"
@@ -11,7 +12,6 @@
 #include "client/program/shell/shell.h"
 #include "client/program/shell/trees/etcd_paths.h"
 #include "client/program/shell/trees/zk_past.h"
-#include "client/wire.h"
 #include "protocol/jute/codec.h"
 #include "server/recovery/ownership.h"
 #include "server/recovery/restored_state.h"

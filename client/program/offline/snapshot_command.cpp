@@ -1,6 +1,7 @@
 // snapshot: a stored state, of a ZooKeeper snapshot or a Paddock data directory.
 #include <optional>
 
+#include "client/connection/wire.h"
 #include "client/program/offline/file_commands.h"
 #include "client/program/offline/tree_view.h"
 #include "client/program/shell/input/interrupt.h"
@@ -9,7 +10,6 @@
 #include "client/program/shell/shell.h"
 #include "client/program/shell/trees/tree_drawing.h"
 #include "client/program/shell/trees/usage.h"
-#include "client/wire.h"
 #include "server/inspect/stored_tree.h"
 
 namespace paddock::client::tools {

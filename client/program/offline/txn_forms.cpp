@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "client/connection/wire.h"
 #include "client/program/shell/output/json_forms.h"
 #include "client/program/shell/output/text_forms.h"
-#include "client/wire.h"
 #include "protocol/base/error_code.h"
 
 namespace paddock::client::tools {

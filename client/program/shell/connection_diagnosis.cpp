@@ -11,10 +11,10 @@
 #include <memory>
 #include <utility>
 
+#include "client/connection/tcp_transport.h"
 #include "client/program/shell/input/words.h"
 #include "client/program/shell/output/errors.h"
 #include "client/program/shell/output/table.h"
-#include "client/tcp_transport.h"
 #include "client/tls_transport.h"
 #include "protocol/reports/server_report.h"
 

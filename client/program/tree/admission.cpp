@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <array>
 
+#include "client/connection/openssl_exit.h"
 #include "client/helpers.h"
-#include "client/openssl_exit.h"
 #include "protocol/base/base64.h"
 #include "protocol/base/check.h"
 #include "protocol/base/paths.h"

@@ -4,8 +4,8 @@
 
 #include <array>
 
+#include "client/connection/openssl_exit.h"
 #include "client/helpers.h"
-#include "client/openssl_exit.h"
 #include "protocol/base/check.h"
 #include "protocol/base/paths.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "client/wire.h"
+#include "client/connection/wire.h"
 #include "protocol/client/owner.h"
 
 namespace paddock::client::tree {

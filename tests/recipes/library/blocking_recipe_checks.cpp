@@ -3,8 +3,8 @@
 #include <optional>
 
 #include "checks.h"
+#include "client/connection/tcp_transport.h"
 #include "client/recipes/blocking.h"
-#include "client/tcp_transport.h"
 #include "protocol/jute/codec.h"
 
 namespace paddock::checks {

@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "checks.h"
+#include "client/connection/tcp_transport.h"
 #include "client/recipes/blocking.h"
-#include "client/tcp_transport.h"
 
 namespace paddock::checks {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/address_order.h"
+#include "client/connection/address_order.h"
 
 #include <catch2/catch.hpp>
 #include <set>

@@ -1,4 +1,4 @@
-#include "client/failover_probe.h"
+#include "client/connection/failover_probe.h"
 
 #include <catch2/catch.hpp>
 #include <map>

@@ -1,4 +1,4 @@
-#include "client/host_cycle.h"
+#include "client/connection/host_cycle.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -8,7 +8,7 @@
 #include <catch2/catch.hpp>
 #include <csignal>
 
-#include "client/tls_server_name.h"
+#include "client/connection/tls_server_name.h"
 #include "protocol/certs/context_keys.h"
 #include "tests/support/certs/certificates.h"
 #include "tests/support/certs/wildcard_cases.h"

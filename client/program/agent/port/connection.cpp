@@ -4,8 +4,8 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
-#include "client/chroot.h"
-#include "client/failover_probe.h"
+#include "client/connection/chroot.h"
+#include "client/connection/failover_probe.h"
 #include "client/four_letter/four_letter_client.h"
 #include "client/program/shell/output/errors.h"
 #include "protocol/client/subtree_read.h"

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "client/connection/tcp_transport.h"
 #include "client/program/agent/grpc_health.h"
 #include "client/recipes/check_url.h"
-#include "client/tcp_transport.h"
 #include "client/tls_transport.h"
 
 namespace paddock::agent {

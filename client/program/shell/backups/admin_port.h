@@ -13,9 +13,9 @@
 #include <string_view>
 #include <vector>
 
+#include "client/connection/tls_context.h"
 #include "client/program/shell/backups/admin_address.h"
 #include "client/program/shell/shell.h"
-#include "client/tls_context.h"
 #include "protocol/http/client.h"
 
 namespace paddock::client::shell {

@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "client/connection/tls_server_name.h"
 #include "client/program/shell/output/text_forms.h"
-#include "client/tls_server_name.h"
 
 namespace paddock::client::shell {
 namespace {

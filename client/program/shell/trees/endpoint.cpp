@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "client/connection/wire.h"
 #include "client/program/shell/backups/backup_subtree.h"
 #include "client/program/shell/ensemble/four_letter.h"
 #include "client/program/shell/input/interrupt.h"
@@ -14,7 +15,6 @@
 #include "client/program/shell/trees/server_past.h"
 #include "client/program/shell/trees/zk_past.h"
 #include "client/program/tree/snapshot.h"
-#include "client/wire.h"
 #include "protocol/jute/codec.h"
 
 namespace paddock::client::shell {

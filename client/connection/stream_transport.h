@@ -27,8 +27,8 @@
 #include <utility>
 #include <vector>
 
-#include "client/address_order.h"
-#include "client/tcp_transport.h"
+#include "client/connection/address_order.h"
+#include "client/connection/tcp_transport.h"
 #include "client/transport.h"
 #include "protocol/base/peer_silence.h"
 #include "protocol/errands/name_look_ups.h"

@@ -1,10 +1,10 @@
-#include "client/tls_context.h"
+#include "client/connection/tls_context.h"
 
 #include <openssl/x509_vfy.h>
 
 #include <boost/asio/ip/address.hpp>
 
-#include "client/openssl_exit.h"
+#include "client/connection/openssl_exit.h"
 #include "protocol/certs/context_keys.h"
 #include "protocol/certs/java_trust.h"
 

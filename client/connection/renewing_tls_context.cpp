@@ -1,4 +1,4 @@
-#include "client/renewing_tls_context.h"
+#include "client/connection/renewing_tls_context.h"
 
 #include <fmt/format.h>
 #include <sys/stat.h>

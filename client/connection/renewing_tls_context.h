@@ -10,7 +10,7 @@
 #include <mutex>
 #include <string>
 
-#include "client/tls_context.h"
+#include "client/connection/tls_context.h"
 
 namespace paddock::client {
 

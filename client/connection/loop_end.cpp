@@ -1,4 +1,4 @@
-#include "client/loop_end.h"
+#include "client/connection/loop_end.h"
 
 #include <algorithm>
 #include <utility>

@@ -17,9 +17,9 @@
 #include <string>
 #include <vector>
 
-#include "client/failover_probe.h"
-#include "client/host_cycle.h"
-#include "client/scout.h"
+#include "client/connection/failover_probe.h"
+#include "client/connection/host_cycle.h"
+#include "client/connection/scout.h"
 #include "client/session/session.h"
 #include "client/thread_check.h"
 #include "client/transport.h"

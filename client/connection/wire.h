@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "client/chroot.h"
 #include "client/client.h"
+#include "client/connection/chroot.h"
 
 namespace paddock::client::wire {
 

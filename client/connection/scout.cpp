@@ -1,4 +1,4 @@
-#include "client/scout.h"
+#include "client/connection/scout.h"
 
 #include <algorithm>
 #include <utility>

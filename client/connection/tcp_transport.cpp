@@ -1,6 +1,6 @@
-#include "client/tcp_transport.h"
+#include "client/connection/tcp_transport.h"
 
-#include "client/stream_transport.h"
+#include "client/connection/stream_transport.h"
 #include "protocol/errands/address_race.h"
 
 namespace paddock::client {

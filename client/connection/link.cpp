@@ -1,10 +1,10 @@
-#include "client/link.h"
+#include "client/connection/link.h"
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <chrono>
 
-#include "client/tcp_transport.h"
+#include "client/connection/tcp_transport.h"
 
 namespace paddock::client {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/wire.h"
+#include "client/connection/wire.h"
 
 #include "protocol/client/create_mode.h"
 #include "protocol/client/multi.h"
