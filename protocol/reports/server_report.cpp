@@ -5,7 +5,7 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <iterator>
+#include <utility>
 
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
@@ -29,134 +29,208 @@ std::string text_of(std::string_view text, std::string_view key) {
   return std::string(value_of(text, key).value_or(""));
 }
 
-std::optional<int64_t> count_of(std::string_view text, std::string_view key) {
-  const std::string value = text_of(text, key);
-  if (value.empty()) return std::nullopt;
-  return std::max(std::strtoll(value.c_str(), nullptr, 0), 0LL);
+int64_t count_in(std::string_view value) {
+  return std::max(std::strtoll(std::string(value).c_str(), nullptr, 0), 0LL);
 }
 
-std::optional<ServerReport::Scrub> scrub_of(std::string_view text) {
-  const auto completed = count_of(text, "Scrubs: ");
-  if (!completed) return std::nullopt;
-  return ServerReport::Scrub{.completed = *completed,
-                             .age_ms = count_of(text, "Scrub age ms: "),
-                             .is_running = value_of(text, "Scrub running: ") == "true",
-                             .bytes = count_of(text, "Scrub bytes: ").value_or(0),
-                             .corrupt = text_of(text, "Storage corrupt: "),
-                             .is_repair_failing = value_of(text, "Storage repair failing: ") == "true",
-                             .repairs = count_of(text, "Storage repairs: ").value_or(0),
-                             .repair_age_ms = count_of(text, "Storage repair age ms: "),
-                             .repaired = text_of(text, "Storage repaired: ")};
+// The lines of `srvr more`, in their order. `io` is a MoreWriter or a MoreReader:
+//   line      is omitted if its value is 0, false or empty, unless the third argument decides.
+//   group     is an optional struct. The reader drops it if one of its `required` lines is missing.
+//   seconds   is a required line whose value may be negative.
+//   word      is a flag that is written as another word than "true".
+// Other releases and install.sh parse this text, so a line keeps its key and its meaning.
+void more_fields(auto& io, auto& report) {
+  constexpr bool kAlways = true;
+  io.line("Server id", report.id);
+  io.line("Sessions", report.sessions);
+  io.line("Reserved nodes", report.reserved_nodes);
+  io.line("Answered", report.answered);
+  io.line("Latency sum us", report.latency_us);
+  io.line("Disk free", report.disk_free);
+  io.line("Disk size", report.disk_size);
+  io.line("Disk warning below", report.disk_warning);
+  io.group(report.hung_disk, [&](auto& disk) {
+    io.required("Disk hung ms", disk.wait_ms);
+    io.line("Disk hung in", disk.setting, kAlways);
+  });
+  io.group(report.slow_disk, [&](auto& disk) {
+    io.required("Disk slow in", disk.setting);
+    io.line("Disk slow sync ms", disk.sync_ms);
+  });
+  io.group(report.scrub, [&](auto& scrub) {
+    io.required("Scrubs", scrub.completed);
+    io.line("Scrub age ms", scrub.age_ms);
+    io.line("Scrub running", scrub.is_running);
+    io.line("Scrub bytes", scrub.bytes);
+    io.line("Storage corrupt", scrub.corrupt);
+    io.line("Storage repair failing", scrub.is_repair_failing);
+    io.line("Storage repairs", scrub.repairs);
+    io.line("Storage repair age ms", scrub.repair_age_ms);
+    io.line("Storage repaired", scrub.repaired);
+  });
+  io.line("Instance", report.instance);
+  io.line("Drained", report.drained);
+  io.line("Leader priority", report.leader_priority);
+  io.group(report.preferred_leader, [&](auto& leader) {
+    io.required("Preferred leader", leader.server);
+    io.line("Preferred leader waits", leader.reason, kAlways);
+    io.line("Preferred leader overdue", leader.is_overdue);
+  });
+  io.line("Keeper writes", report.has_keeper_writes);
+  io.line("Restoring", report.restoring);
+  io.line("Memory resident", report.resident_bytes);
+  io.group(report.memory, [&](auto& memory) {
+    io.line("Memory used", memory.used_bytes, kAlways);
+    io.required("Memory limit", memory.limit_bytes);
+  });
+  io.group(report.watches, [&](auto& watches) {
+    io.required("Watch memory", watches.bytes);
+    io.line("Watches of one client", watches.largest_count, kAlways);
+  });
+  io.line("Memory full", report.is_memory_full);
+  io.line("Disk low", report.is_disk_low);
+  io.line("Disk full on", report.full_disk);
+  io.line("State corrupt", report.is_state_wrong);
+  io.line("State repairs", report.state_repairs);
+  io.line("State not repaired", report.state_tolerated);
+  io.line("State differs from", report.differs_from);
+  io.line("State cannot be saved", report.cannot_save_tree);
+  io.line("State saved as", report.saved_tree);
+  io.line("Max sessions", report.max_sessions);
+  io.line("Setting enforceQuota", report.enforces_quotas);
+  io.line("Hard quotas", report.hard_quotas);
+  io.line("Raised max buffer", report.raised_max_buffer);
+  io.line("Unsupported restrictions", report.unsupported_restrictions);
+  io.line("Observers", report.observers);
+  io.line("Quorum silent ms", report.quorum_silent_ms);
+  io.line("Learners", report.learners);
+  io.group(report.certificate, [&](auto& certificate) {
+    io.seconds("Certificate seconds left", certificate.seconds_left);
+    io.line("Certificate store", certificate.store, kAlways);
+  });
+  io.group(report.client_certificate, [&](auto& certificate) {
+    io.seconds("Client certificate seconds left", certificate.seconds_left);
+  });
+  io.ports_and_settings(report);
+  io.group(report.sequence, [&](auto& sequence) {
+    io.required("Sequence numbers left", sequence.numbers_left);
+    io.line("Sequence node", sequence.node, kAlways);
+  });
+  io.group(report.history, [&](auto& history) {
+    io.required("History reach ms", history.reach_ms);
+    io.line("History limit", history.limit, kAlways);
+    io.line("History lag ms", history.lag_ms, history.lag_ms > 0);
+    io.line("History unwritten", history.unwritten_bytes, history.lag_ms > 0);
+    io.line("History dropped", history.has_dropped);
+  });
+  io.group(report.etcd, [&](auto& etcd) {
+    io.required("Etcd size", etcd.size_bytes);
+    io.line("Etcd quota", etcd.quota_bytes, kAlways);
+    io.word("Etcd alarm", etcd.has_space_alarm, "NOSPACE");
+    io.line("Etcd corrupt", etcd.has_corrupt_alarm);
+    io.line("Etcd joining", etcd.joining);
+    io.line("Etcd problem", etcd.problem);
+    io.line("Etcd memory used", etcd.memory.resident_bytes, etcd.memory.limit_bytes > 0);
+    io.line("Etcd memory limit", etcd.memory.limit_bytes, etcd.memory.limit_bytes > 0);
+    io.line("Etcd memory full", etcd.memory.is_near_limit);
+    io.line("Etcd memory alarms", etcd.memory.alarmed_by);
+  });
+  io.line("Members", report.membership);
 }
 
-void add_scrub_lines(const ServerReport::Scrub& scrub, const auto& line) {
-  line("Scrubs", scrub.completed);
-  if (scrub.age_ms) line("Scrub age ms", *scrub.age_ms);
-  if (scrub.is_running) line("Scrub running", true);
-  if (scrub.bytes != 0) line("Scrub bytes", scrub.bytes);
-  if (!scrub.corrupt.empty()) line("Storage corrupt", scrub.corrupt);
-  if (scrub.is_repair_failing) line("Storage repair failing", true);
-  if (scrub.repairs != 0) line("Storage repairs", scrub.repairs);
-  if (scrub.repair_age_ms) line("Storage repair age ms", *scrub.repair_age_ms);
-  if (!scrub.repaired.empty()) line("Storage repaired", scrub.repaired);
-}
+struct MoreWriter {
+  std::string text;
 
-void parse_priority(std::string_view text, ServerReport& report) {
-  report.leader_priority = count_of(text, "Leader priority: ");
-  if (const auto server = count_of(text, "Preferred leader: ")) {
-    report.preferred_leader = {*server, text_of(text, "Preferred leader waits: "),
-                               value_of(text, "Preferred leader overdue: ") == "true"};
+  template <class T>
+  void line(std::string_view key, const T& value) {
+    line(key, value, value != T{});
   }
-}
+  template <class T>
+  void line(std::string_view key, const std::optional<T>& value) {
+    if (value) required(key, *value);
+  }
+  void line(std::string_view key, const auto& value, bool is_written) {
+    if (is_written) text += fmt::format("{}: {}\n", key, printed(value));
+  }
+  void required(std::string_view key, const auto& value) { line(key, value, true); }
+  void seconds(std::string_view key, int64_t value) { required(key, value); }
+  void word(std::string_view key, bool value, std::string_view spelling) { line(key, spelling, value); }
+  static void group(const auto& value, const auto& fields) {
+    if (value) fields(*value);
+  }
+  void ports_and_settings(const ServerReport& report) {
+    text += ports_text(report.ports);
+    if (report.settings) text += shared_settings_text(*report.settings);
+  }
 
-void add_priority_lines(const ServerReport& report, const auto& line) {
-  if (report.leader_priority) line("Leader priority", *report.leader_priority);
-  if (!report.preferred_leader) return;
-  line("Preferred leader", report.preferred_leader->server);
-  line("Preferred leader waits", report.preferred_leader->reason);
-  if (report.preferred_leader->is_overdue) line("Preferred leader overdue", true);
-}
+  static std::string printed(const auto& value) { return fmt::to_string(value); }
+  static std::string printed(const std::vector<int64_t>& ids) { return fmt::to_string(fmt::join(ids, ",")); }
+  static std::string printed(const zab::Membership& membership) {
+    std::string members = membership.to_text();
+    std::ranges::replace(members, '\n', ' ');
+    return members;
+  }
+};
 
-void parse_more(std::string_view text, ServerReport& report) {
-  report.id = count_of(text, "Server id: ");
-  report.instance = text_of(text, "Instance: ");
-  report.sessions = count_of(text, "Sessions: ");
-  report.reserved_nodes = count_of(text, "Reserved nodes: ");
-  report.answered = count_of(text, "Answered: ");
-  report.latency_us = count_of(text, "Latency sum us: ");
-  report.resident_bytes = count_of(text, "Memory resident: ");
-  report.disk_free = count_of(text, "Disk free: ");
-  report.disk_size = count_of(text, "Disk size: ");
-  report.disk_warning = count_of(text, "Disk warning below: ");
-  if (const auto ms = count_of(text, "Disk hung ms: ")) report.hung_disk = {*ms, text_of(text, "Disk hung in: ")};
-  if (const auto setting = value_of(text, "Disk slow in: "))
-    report.slow_disk = {std::string(*setting), count_of(text, "Disk slow sync ms: ")};
-  report.scrub = scrub_of(text);
-  parse_priority(text, report);
-  report.drained = value_of(text, "Drained: ") == "true";
-  report.restoring = value_of(text, "Restoring: ") == "true";
-  if (const auto limit = count_of(text, "Memory limit: "))
-    report.memory = {count_of(text, "Memory used: ").value_or(0), *limit};
-  if (const auto bytes = count_of(text, "Watch memory: "))
-    report.watches = {*bytes, count_of(text, "Watches of one client: ").value_or(0)};
-  report.is_memory_full = value_of(text, "Memory full: ") == "true";
-  report.is_disk_low = value_of(text, "Disk low: ") == "true";
-  report.full_disk = count_of(text, "Disk full on: ");
-  report.is_state_wrong = value_of(text, "State corrupt: ") == "true";
-  report.state_repairs = count_of(text, "State repairs: ").value_or(0);
-  report.state_tolerated = count_of(text, "State not repaired: ").value_or(0);
-  for (const std::string_view id : parts_of(value_of(text, "State differs from: ").value_or(""), ','))
-    report.differs_from.push_back(parse_number(id).value_or(-1));
-  report.cannot_save_tree = value_of(text, "State cannot be saved: ") == "true";
-  report.saved_tree = text_of(text, "State saved as: ");
-  if (const auto writes = value_of(text, "Keeper writes: ")) report.has_keeper_writes = *writes == "true";
-  report.max_sessions = count_of(text, "Max sessions: ");
-  if (const auto value = value_of(text, "Setting enforceQuota: ")) report.enforces_quotas = *value == "true";
-  report.hard_quotas = count_of(text, "Hard quotas: ").value_or(0);
-  report.raised_max_buffer = count_of(text, "Raised max buffer: ");
-  report.unsupported_restrictions = text_of(text, "Unsupported restrictions: ");
-  for (const std::string_view id : parts_of(value_of(text, "Observers: ").value_or(""), ','))
-    report.observers.push_back(parse_number(id).value_or(-1));
-  report.quorum_silent_ms = count_of(text, "Quorum silent ms: ");
-  if (const auto learners = value_of(text, "Learners:")) {
-    report.learners.emplace();
-    for (const std::string_view id : parts_of(*learners, ','))
-      report.learners->push_back(parse_number(id).value_or(-1));
+struct MoreReader {
+  std::string_view text;
+  bool is_group_complete = true;
+
+  // False if the line is missing or has no valid value.
+  bool line(std::string_view key, auto& value, bool /*is_written*/ = true) const {
+    const auto found = find(key);
+    return found && parse(*found, value);
   }
-  if (const auto seconds = parse_number(text_of(text, "Certificate seconds left: ")))
-    report.certificate = {std::clamp(*seconds, -kMaxSeconds, kMaxSeconds),
-                          text_of(text, "Certificate store: ")};
-  if (const auto seconds = parse_number(text_of(text, "Client certificate seconds left: ")))
-    report.client_certificate = {std::clamp(*seconds, -kMaxSeconds, kMaxSeconds), ""};
-  report.ports = parse_ports(text);
-  report.settings = parse_shared_settings(text);
-  if (const auto left = count_of(text, "Sequence numbers left: "))
-    report.sequence = {*left, text_of(text, "Sequence node: ")};
-  if (const auto reach = count_of(text, "History reach ms: ")) {
-    report.history = {
-        *reach, text_of(text, "History limit: "), count_of(text, "History lag ms: ").value_or(0),
-        count_of(text, "History unwritten: ").value_or(0), value_of(text, "History dropped: ") == "true"};
+  void required(std::string_view key, auto& value) { is_group_complete &= line(key, value); }
+  void seconds(std::string_view key, int64_t& value) {
+    const auto number = parse_number(find(key).value_or(""));
+    is_group_complete &= number.has_value();
+    value = std::clamp(number.value_or(0), -kMaxSeconds, kMaxSeconds);
   }
-  if (const auto size = count_of(text, "Etcd size: ")) {
-    report.etcd = {*size, count_of(text, "Etcd quota: ").value_or(0),
-                   value_of(text, "Etcd alarm: ") == "NOSPACE", text_of(text, "Etcd problem: ")};
-    report.etcd->has_corrupt_alarm = value_of(text, "Etcd corrupt: ") == "true";
-    for (const std::string_view id : parts_of(value_of(text, "Etcd joining: ").value_or(""), ','))
-      report.etcd->joining.push_back(parse_number(id).value_or(-1));
-    ServerReport::EtcdMemory& memory = report.etcd->memory;
-    memory.resident_bytes = count_of(text, "Etcd memory used: ").value_or(0);
-    memory.limit_bytes = count_of(text, "Etcd memory limit: ").value_or(0);
-    memory.is_near_limit = value_of(text, "Etcd memory full: ") == "true";
-    if (const auto servers = value_of(text, "Etcd memory alarms: ")) {
-      for (const std::string_view id : parts_of(*servers, ','))
-        memory.alarmed_by.push_back(parse_number(id).value_or(-1));
-    }
+  void word(std::string_view key, bool& value, std::string_view spelling) const { value = find(key) == spelling; }
+  template <class T>
+  void group(std::optional<T>& value, const auto& fields) {
+    T read{};
+    is_group_complete = true;
+    fields(read);
+    if (is_group_complete) value = std::move(read);
   }
-  std::string members = text_of(text, "Members: ");
-  std::ranges::replace(members, ' ', '\n');
-  if (auto membership = zab::parse_membership(members); membership && !membership->members.empty())
-    report.membership = std::move(*membership);
-}
+  void ports_and_settings(ServerReport& report) const {
+    report.ports = parse_ports(text);
+    report.settings = parse_shared_settings(text);
+  }
+
+  // The blank after the colon is optional, because a line with an empty list may have been trimmed.
+  std::optional<std::string_view> find(std::string_view key) const { return value_of(text, std::string(key) + ':'); }
+
+  template <class T>
+  static bool parse(std::string_view found, std::optional<T>& value) {
+    if (T read{}; parse(found, read)) value = std::move(read);
+    return value.has_value();
+  }
+  static bool parse(std::string_view found, int64_t& count) {
+    count = count_in(found);
+    return !found.empty();
+  }
+  static bool parse(std::string_view found, bool& flag) {
+    flag = found == "true";
+    return true;
+  }
+  static bool parse(std::string_view found, std::string& value) {
+    value = found;
+    return true;
+  }
+  static bool parse(std::string_view found, std::vector<int64_t>& ids) {
+    for (const std::string_view id : parts_of(found, ',')) ids.push_back(parse_number(id).value_or(-1));
+    return true;
+  }
+  static bool parse(std::string_view found, zab::Membership& membership) {
+    std::string members(found);
+    std::ranges::replace(members, ' ', '\n');
+    if (auto parsed = zab::parse_membership(members)) membership = std::move(*parsed);
+    return !membership.members.empty();
+  }
+};
 
 }  // namespace
 
@@ -165,7 +239,8 @@ ServerReport parse_srvr(std::string_view server, std::string_view text) {
   report.server = server;
   report.responded = true;
   report.mode = text_of(text, "Mode: ");
-  parse_more(text, report);
+  MoreReader reader{text};
+  more_fields(reader, report);
   // A leader that accepts no clients (leaderServes=no) is healthy, but ZooKeeper's lines do not show it.
   report.is_dedicated_leader = report.mode.empty() && report.learners && !report.restoring;
   if (report.is_dedicated_leader) report.mode = "leader";
@@ -177,10 +252,10 @@ ServerReport parse_srvr(std::string_view server, std::string_view text) {
   }
   const std::string version = text_of(text, "Zookeeper version: ");
   report.version = version.substr(0, version.find(','));
-  report.zxid = count_of(text, "Zxid: ").value_or(0);
-  report.nodes = count_of(text, "Node count: ").value_or(0);
-  report.connections = count_of(text, "Connections: ").value_or(0);
-  report.outstanding = count_of(text, "Outstanding: ").value_or(0);
+  report.zxid = count_in(text_of(text, "Zxid: "));
+  report.nodes = count_in(text_of(text, "Node count: "));
+  report.connections = count_in(text_of(text, "Connections: "));
+  report.outstanding = count_in(text_of(text, "Outstanding: "));
   const std::string latency = text_of(text, "Latency min/avg/max: ");
   if (const size_t slash = latency.find('/'); slash != std::string::npos)
     report.average_latency_ms = std::strtod(latency.c_str() + slash + 1, nullptr);
@@ -188,106 +263,9 @@ ServerReport parse_srvr(std::string_view server, std::string_view text) {
 }
 
 std::string more_of_srvr_text(const ServerReport& report) {
-  std::string text;
-  const auto line = [&text](std::string_view key, const auto& value) {
-    fmt::format_to(std::back_inserter(text), "{}: {}\n", key, value);
-  };
-  const auto number = [&line](std::string_view key, const std::optional<int64_t>& value) {
-    if (value) line(key, *value);
-  };
-  number("Server id", report.id);
-  number("Sessions", report.sessions);
-  number("Reserved nodes", report.reserved_nodes);
-  number("Answered", report.answered);
-  number("Latency sum us", report.latency_us);
-  number("Disk free", report.disk_free);
-  number("Disk size", report.disk_size);
-  number("Disk warning below", report.disk_warning);
-  if (report.hung_disk) {
-    line("Disk hung ms", report.hung_disk->wait_ms);
-    line("Disk hung in", report.hung_disk->setting);
-  }
-  if (report.slow_disk) {
-    line("Disk slow in", report.slow_disk->setting);
-    number("Disk slow sync ms", report.slow_disk->sync_ms);
-  }
-  if (report.scrub) add_scrub_lines(*report.scrub, line);
-  if (!report.instance.empty()) line("Instance", report.instance);
-  if (report.drained) line("Drained", true);
-  add_priority_lines(report, line);
-  if (report.has_keeper_writes) line("Keeper writes", *report.has_keeper_writes);
-  if (report.restoring) line("Restoring", true);
-  number("Memory resident", report.resident_bytes);
-  if (report.memory) {
-    line("Memory used", report.memory->used_bytes);
-    line("Memory limit", report.memory->limit_bytes);
-  }
-  if (report.watches) {
-    line("Watch memory", report.watches->bytes);
-    line("Watches of one client", report.watches->largest_count);
-  }
-  if (report.is_memory_full) line("Memory full", true);
-  if (report.is_disk_low) line("Disk low", true);
-  if (report.full_disk) line("Disk full on", *report.full_disk);
-  if (report.is_state_wrong) line("State corrupt", true);
-  if (report.state_repairs > 0) line("State repairs", report.state_repairs);
-  if (report.state_tolerated > 0) line("State not repaired", report.state_tolerated);
-  if (!report.differs_from.empty())
-    line("State differs from", fmt::format("{}", fmt::join(report.differs_from, ",")));
-  if (report.cannot_save_tree) line("State cannot be saved", true);
-  if (!report.saved_tree.empty()) line("State saved as", report.saved_tree);
-  number("Max sessions", report.max_sessions);
-  if (report.enforces_quotas) line("Setting enforceQuota", *report.enforces_quotas);
-  if (report.hard_quotas > 0) line("Hard quotas", report.hard_quotas);
-  number("Raised max buffer", report.raised_max_buffer);
-  if (!report.unsupported_restrictions.empty())
-    line("Unsupported restrictions", report.unsupported_restrictions);
-  if (!report.observers.empty()) line("Observers", fmt::format("{}", fmt::join(report.observers, ",")));
-  number("Quorum silent ms", report.quorum_silent_ms);
-  if (report.learners) line("Learners", fmt::format("{}", fmt::join(*report.learners, ",")));
-  if (report.certificate) {
-    line("Certificate seconds left", report.certificate->seconds_left);
-    line("Certificate store", report.certificate->store);
-  }
-  if (const auto& client = report.client_certificate)
-    line("Client certificate seconds left", client->seconds_left);
-  text += ports_text(report.ports);
-  if (report.settings) text += shared_settings_text(*report.settings);
-  if (report.sequence) {
-    line("Sequence numbers left", report.sequence->numbers_left);
-    line("Sequence node", report.sequence->node);
-  }
-  if (report.history) {
-    line("History reach ms", report.history->reach_ms);
-    line("History limit", report.history->limit);
-    if (report.history->lag_ms > 0) {
-      line("History lag ms", report.history->lag_ms);
-      line("History unwritten", report.history->unwritten_bytes);
-    }
-    if (report.history->has_dropped) line("History dropped", true);
-  }
-  if (report.etcd) {
-    line("Etcd size", report.etcd->size_bytes);
-    line("Etcd quota", report.etcd->quota_bytes);
-    if (report.etcd->has_space_alarm) line("Etcd alarm", "NOSPACE");
-    if (report.etcd->has_corrupt_alarm) line("Etcd corrupt", true);
-    if (!report.etcd->joining.empty()) line("Etcd joining", fmt::format("{}", fmt::join(report.etcd->joining, ",")));
-    if (!report.etcd->problem.empty()) line("Etcd problem", report.etcd->problem);
-    const ServerReport::EtcdMemory& memory = report.etcd->memory;
-    if (memory.limit_bytes > 0) {
-      line("Etcd memory used", memory.resident_bytes);
-      line("Etcd memory limit", memory.limit_bytes);
-    }
-    if (memory.is_near_limit) line("Etcd memory full", true);
-    if (!memory.alarmed_by.empty())
-      line("Etcd memory alarms", fmt::format("{}", fmt::join(memory.alarmed_by, ",")));
-  }
-  if (report.membership) {
-    std::string members = report.membership->to_text();
-    std::ranges::replace(members, '\n', ' ');
-    line("Members", members);
-  }
-  return text;
+  MoreWriter writer;
+  more_fields(writer, report);
+  return std::move(writer.text);
 }
 
 zab::Address client_address_of(const zab::Member& member, bool prefers_tls) {
