@@ -141,6 +141,16 @@ Outcome<Created> BlockingClient::create_protected(ProtectedNode node) {
   return run([&] { return client::create_protected(client(), node); });
 }
 
+ReadResults<NodeData> BlockingClient::get_each(std::vector<std::string> paths, Limits limits) {
+  return run([&] { return client::get_each(client(), std::move(paths), limits); });
+}
+ReadResults<Children> BlockingClient::list_each(std::vector<std::string> paths, Limits limits) {
+  return run([&] { return client::list_each(client(), std::move(paths), limits); });
+}
+ReadResults<Stat> BlockingClient::stat_each(std::vector<std::string> paths, Limits limits) {
+  return run([&] { return client::stat_each(client(), std::move(paths), limits); });
+}
+
 Outcome<NodeData> BlockingClient::update(const std::string& path, const Change& change,
                                          const Limits& limits) {
   for (;;) {

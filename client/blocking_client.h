@@ -31,6 +31,7 @@
 #include "client/blocking_loop.h"
 #include "client/coroutine.h"
 #include "client/helpers.h"
+#include "client/pipelined_reads.h"
 
 namespace paddock::client {
 
@@ -86,6 +87,12 @@ class BlockingClient {
   Outcome<Created> create_protected(ProtectedNode node);
   // `change` runs on the calling thread, again after each conflict.
   Outcome<NodeData> update(const std::string& path, const Change& change, const Limits& limits = {});
+
+  // --- The functions of pipelined_reads.h
+
+  ReadResults<NodeData> get_each(std::vector<std::string> paths, Limits limits = {});
+  ReadResults<Children> list_each(std::vector<std::string> paths, Limits limits = {});
+  ReadResults<Stat> stat_each(std::vector<std::string> paths, Limits limits = {});
 
   // --- ACLs and authentication
 

@@ -36,6 +36,11 @@ void threads_share_every_operation(const std::string& servers) {
     EXPECT(OK(zk.ephemerals(path)) == Strings{path + "/mine"});
     EXPECT(OK(zk.count_descendants(path)) == 3 && OK(zk.list_tree(path)).size() == 4);
     EXPECT(OK(zk.children(path)).names.size() == 2);
+    const Strings paths{path + "/x/y", path + "/missing", path + "/x"};
+    const auto nodes = OK(zk.get_each(paths));
+    EXPECT(nodes.size() == 3 && nodes[0].value.data == "c" && nodes[1].err == ErrorCode::no_node && nodes[2]);
+    EXPECT(OK(zk.list_each(paths)).at(2).value.names == Strings{"y"});
+    EXPECT(OK(zk.stat_each(paths, 60s)).at(2).value.num_children == 1);
     OK(zk.create_protected(
         {.directory = path, .prefix = make_guid(), .rest = "", .data = "", .options = {}}));
     OK(zk.sync(path));
