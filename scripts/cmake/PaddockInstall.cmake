@@ -54,7 +54,7 @@ paddock_install_library(static SCRIPT "${CMAKE_BINARY_DIR}/install-headers.cmake
 
 configure_package_config_file("${CMAKE_SOURCE_DIR}/scripts/cmake/paddock-config.cmake.in"
   "${CMAKE_BINARY_DIR}/paddock-config.cmake" INSTALL_DESTINATION "${package}")
-# Releases only add to the interface, so a request for an earlier minor version is satisfied.
+# What the manual shows keeps compiling, so a request for an earlier minor version is satisfied.
 write_basic_package_version_file("${CMAKE_BINARY_DIR}/paddock-config-version.cmake"
   COMPATIBILITY SameMajorVersion)
 paddock_install_library(shared FILES "${CMAKE_BINARY_DIR}/paddock-config.cmake" "${CMAKE_BINARY_DIR}/paddock-config-version.cmake"

@@ -135,6 +135,7 @@ class Installed(cases.ServerCase):
         headers = sorted(root.rglob("*.h"))
         self.assertIn(root / "client" / "recipes" / "lock.h", headers)
         self.assertFalse((root / "client" / "program").exists())
+        self.assertFalse((root / "client" / "connection").exists())
         missing = [f"{header.relative_to(root)}: {name}" for header in headers
                    for name in re.findall(r'^#include "(.*)"', header.read_text(), re.MULTILINE)
                    if not (header.parent / name).exists()]
