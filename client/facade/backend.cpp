@@ -229,7 +229,7 @@ void Backend::close() {
 }  // namespace paddock::facade
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 
 Error::~Error() = default;
 
@@ -249,5 +249,5 @@ void Connection::close() const {
   if (const auto core = core_; core && !core->lock()) core->backend()->close();
 }
 
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock

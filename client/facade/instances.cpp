@@ -195,7 +195,7 @@ class RegisteredInstance {
 }  // namespace paddock::facade
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 
 Expected<> InstanceRegistration::set_healthy(bool is_healthy, const Timeout& timeout) const {
   if (state_) return state_->set_healthy(is_healthy, timeout);
@@ -239,5 +239,5 @@ Expected<std::vector<InstanceInfo>> Connection::instances(std::string_view servi
                                     });
 }
 
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock

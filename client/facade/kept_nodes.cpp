@@ -105,7 +105,7 @@ Expected<std::shared_ptr<void>> start_keeping(const Call& call, std::string_view
 }  // namespace paddock::facade
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 
 Expected<Registration> Connection::keep_node(std::string_view path, std::string_view data,
                                              const Timeout& timeout) const {
@@ -116,5 +116,5 @@ Expected<Registration> Connection::keep_node(std::string_view path, std::string_
   return Registration(std::move(kept).value());
 }
 
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock

@@ -211,7 +211,7 @@ ScopedWork scoped(const Work& work) {
 }  // namespace paddock::facade
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 
 std::string to_string(Fence fence) {
   return std::to_string(fence.value());
@@ -326,5 +326,5 @@ Expected<std::string> Connection::leader(std::string_view path, const Timeout& t
       });
 }
 
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock

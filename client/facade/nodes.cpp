@@ -61,7 +61,7 @@ Expected<> write_one(const std::shared_ptr<Core>& core, std::string_view functio
 }  // namespace paddock::facade
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 
 WriteOp WriteOp::create(std::string path, std::string data) {
   return {Kind::create, std::move(path), std::move(data), std::nullopt};
@@ -145,5 +145,5 @@ Expected<> Connection::multi(const std::vector<WriteOp>& operations, const Timeo
       [&](const facade::Call& call) { return facade::commit_fenced(call, operations); });
 }
 
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock

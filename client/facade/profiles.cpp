@@ -90,7 +90,7 @@ Status apply_profile(const Arguments& settings, ConnectOptions& options) {
 }  // namespace paddock::facade
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 
 ConnectProfile read_profile(std::string_view path, const ConnectOptions& options) {
   if (path.empty()) throw Error(Errc::bad_arguments, "profile: the path is empty");
@@ -113,5 +113,5 @@ Connection connect_profile(std::string_view path, const ConnectOptions& options)
   return connect(profile.servers, profile.options);
 }
 
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock

@@ -406,7 +406,7 @@ void with_server_errors(const TestServer* server, const std::function<void()>& a
 }  // namespace paddock::facade
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 namespace testing {
 
 Server::Server(const ServerOptions& options) {
@@ -472,5 +472,5 @@ void Server::expire_session(std::string_view client) {
 }
 
 }  // namespace testing
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock

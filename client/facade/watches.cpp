@@ -350,7 +350,7 @@ Expected<std::shared_ptr<void>> join_group(const Call& call, const std::string& 
 }  // namespace paddock::facade
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 
 Registration Connection::watch(std::string_view path,
                                const std::function<void(const Expected<Node>&)>& callback) const {
@@ -434,5 +434,5 @@ Expected<std::vector<std::string>> Connection::members(std::string_view group, c
                                               });
 }
 
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock

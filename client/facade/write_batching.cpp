@@ -41,7 +41,7 @@ client::Async<std::set<std::string>> probe_creates(client::ClientPtr zk, std::ve
 }  // namespace paddock::facade
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 namespace write_batching {
 
 std::vector<std::string> lock_nodes(const LockScope& scope) {
@@ -107,5 +107,5 @@ Expected<> try_request_size(const Connection& zk, size_t bytes, const Timeout& t
 }
 
 }  // namespace write_batching
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock

@@ -16,7 +16,7 @@
 #pragma GCC visibility push(default)
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 namespace write_batching {
 
 // The nodes that a write through `scope` checks.
@@ -43,7 +43,7 @@ std::set<std::string> permitted_creates(const Connection& zk, const std::vector<
 Expected<> try_request_size(const Connection& zk, size_t bytes, const Timeout& timeout);
 
 }  // namespace write_batching
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock
 
 #pragma GCC visibility pop

@@ -3,6 +3,7 @@
 #   paddock         the shell
 #   libpaddock      the shared library with its two headers, which needs no Boost
 #   libpaddock-dev  the static libraries with their headers
+include(PaddockSharedLibrary)  # PADDOCK_SOVERSION
 set(debian "${CMAKE_SOURCE_DIR}/conf/debian")
 function(paddock_system_file file destination)  # ARGN: RENAME name
   install(FILES "${file}" DESTINATION "${destination}" ${ARGN} COMPONENT system EXCLUDE_FROM_ALL)
@@ -54,7 +55,7 @@ set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_SECTION libs)
 # Up to 0.2.0, libpaddock-dev had the CMake package.
 set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_REPLACES libpaddock-dev)
 set(control "${CMAKE_BINARY_DIR}/debian")
-file(CONFIGURE OUTPUT "${control}/shlibs" CONTENT "libpaddock 1 libpaddock (>= ${PROJECT_VERSION})\n")
+file(CONFIGURE OUTPUT "${control}/shlibs" CONTENT "libpaddock ${PADDOCK_SOVERSION} libpaddock (>= ${PROJECT_VERSION})\n")
 file(CONFIGURE OUTPUT "${control}/triggers" CONTENT "activate-noawait ldconfig\n")
 set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_CONTROL_EXTRA "${control}/shlibs;${control}/triggers")
 set(CPACK_DEBIAN_SHARED_LIBRARY_DESCRIPTION "C++ library for locks, elections and settings on ZooKeeper-compatible servers

@@ -1,8 +1,8 @@
 # paddock_shared_library(LINKS...): the target paddock_shared, which is libpaddock.so with <paddock/paddock.h> and
 # <paddock/testing.h>. It contains the static libraries in LINKS and exports nothing of them.
 #
-# The soname and the inline namespace v1 of those headers stand for one layout of their types (client/README.md).
-set(PADDOCK_SOVERSION 1)
+# The soname and the inline namespace v2 of those headers stand for one binary interface (client/README.md).
+set(PADDOCK_SOVERSION 2)
 
 function(paddock_shared_library)
   set(folder "${PROJECT_SOURCE_DIR}/client/facade")

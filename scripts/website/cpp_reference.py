@@ -25,7 +25,7 @@ WARN_AS_ERROR = YES
 PRIVATE = (
     (r"(?ms)^(//[^\n]*\n)?namespace (paddock::)?facade \{.*?^\}(?!;)[^\n]*\n", ""),
     (r"(?m)^#(.*\\\n)*.*\n", ""),
-    (r"(?m)^(inline namespace v1 \{|\}  // namespace v1)\n", ""),
+    (r"(?m)^(inline namespace v2 \{|\}  // namespace v2)\n", ""),
     (r"(?ms)^ private:\n.*?(?=^\};)", ""),
     (r"(?m)^(template <.*>\n)?class \w+;\n", ""),
     # The overloads that exist only for a compiler warning, and their comment.

@@ -115,17 +115,12 @@ def through_kazoo(lock):
 class Package(InstalledCase):
     def test_it_exports_only_its_interface_and_needs_no_boost_or_fmt(self):
         defined = run("nm", "--dynamic", "--demangle", "--defined-only", self.library).splitlines()
-        self.assertTrue(any("paddock::v1::connect" in line for line in defined))
-        self.assertEqual([line for line in defined if not re.match(r"\w+ \w (\w+( name)? for )?(paddock::v1::|PADDOCK_1$)", line)], [])
+        self.assertTrue(any("paddock::v2::connect" in line for line in defined))
+        self.assertEqual([line for line in defined if not re.match(r"\w+ \w (\w+( name)? for )?(paddock::v2::|PADDOCK_2$)", line)], [])
         self.assertNotRegex(run("nm", "--dynamic", "--demangle", self.library), "boost|fmt::|nlohmann")
         self.assertNotRegex(run("objdump", "-p", self.library), "NEEDED +lib(boost|fmt|re2|absl)")
         included = {name for header in self.prefix.rglob("*.h") for name in re.findall(r"#include (.*)", header.read_text())}
         self.assertEqual({name for name in included if not re.fullmatch(r"<\w+>", name)}, {"<paddock/paddock.h>"})
-
-    def test_it_keeps_every_symbol_of_the_earlier_releases(self):
-        defined = set(run("nm", "--dynamic", "--defined-only", "--format=just-symbols", self.library).split())
-        released = {line for line in (HERE / "released_symbols.txt").read_text().splitlines() if not line.startswith("#")}
-        self.assertEqual(released - defined, set())
 
     def test_the_shortest_program_compiles_without_a_warning_and_runs(self):
         source = self.directory / "shortest.cpp"
@@ -255,7 +250,13 @@ class OlderBinary(InstalledCase):
               "writes respect versions", "a member stays through a new session", "invalid options throw", "a login protects private nodes",
               "private nodes share /locks", "shutdown stops inner locks", "lead campaigns again after a loss", "a callback may destroy its watch")
 
-    def test_checks_that_are_compiled_with_the_previous_releases_headers_pass(self):
+    def test_programs_of_the_previous_release_run_unless_the_soname_has_changed(self):
+        definition = run("git", "-C", HERE.parents[1], "show", f"{cases.options.commit}:scripts/cmake/PaddockSharedLibrary.cmake")
+        released = int(re.search(r"set\(PADDOCK_SOVERSION (\d+)\)", definition)[1])
+        sonames = [file.name for file in self.library.parent.glob("libpaddock.so.*")]
+        if sonames == [f"libpaddock.so.{released + 1}"]:
+            return  # the loader refuses those programs
+        self.assertEqual(sonames, [f"libpaddock.so.{released}"])
         archive = self.directory / "release.tar"
         run("git", "-C", HERE.parents[1], "archive", "-o", archive, cases.options.commit, "client/facade/headers", "tests/facade")
         run("tar", "-xf", archive, "-C", self.directory)

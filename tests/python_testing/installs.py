@@ -55,7 +55,7 @@ class InstallCase(cases.ServerCase):
         for plugin in ([], ["-p", "paddock.pytest_plugin"]):
             self.assertIn("1 passed", self.python("-m", "pytest", *plugin, "test_takeover.py", **variables))
         [package] = self.bin.parent.glob("lib/*/site-packages/paddock")
-        self.assertIn(f"libpaddock.so.1 => {package}/", self.run_command("ldd", package / "libpaddock_python.so"))
+        self.assertIn(f"libpaddock.so.2 => {package}/", self.run_command("ldd", package / "libpaddock_python.so"))
         self.assertTrue((package / "py.typed").is_file())
         self.assertTrue((package.parent / f"paddock_client-{RELEASE}.dist-info/licenses/LICENSE").is_file())
         return package

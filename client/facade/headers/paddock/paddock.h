@@ -50,7 +50,7 @@ class RegisteredInstance;
 }  // namespace paddock::facade
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 
 // --- Results
 
@@ -205,7 +205,7 @@ std::ostream& operator<<(std::ostream& out, Fence fence);
 // right after a pause of the process, `lost` may be unset although another client has the lock.
 using Work = std::function<void(std::stop_token lost, Fence fence)>;
 
-}  // namespace v1
+}  // namespace v2
 
 // Not for programs: these select the works that get a compiler warning.
 namespace facade {
@@ -233,7 +233,7 @@ concept ScopedWorkWithResult = TakesOnlyScope<Function> && WorkWithResult<Functi
   [[deprecated(                \
       "the work's result is ignored: call value() on an Expected, and finish a coroutine inside the work")]]
 
-inline namespace v1 {
+inline namespace v2 {
 
 // The function that runs under a lock, on the thread that asked for the lock. The lock is released when the
 // function returns or throws, and an exception passes on to the caller. Its result is ignored, so the
@@ -680,7 +680,7 @@ struct ConnectProfile {
 // connect() with the result of read_profile().
 [[nodiscard]] Connection connect_profile(std::string_view path, const ConnectOptions& options = {});
 
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock
 
 #undef PADDOCK_IGNORES_RESULT

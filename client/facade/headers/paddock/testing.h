@@ -29,7 +29,7 @@ class TestServer;
 }
 
 namespace paddock {
-inline namespace v1 {
+inline namespace v2 {
 namespace testing {
 
 // The settings of a Server. All are optional.
@@ -83,7 +83,7 @@ class Server {
 };
 
 }  // namespace testing
-}  // namespace v1
+}  // namespace v2
 }  // namespace paddock
 
 #pragma GCC visibility pop
