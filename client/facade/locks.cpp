@@ -203,10 +203,6 @@ Expected<> run_locked(std::shared_ptr<Core> core, CallRequest request, LockKind 
   return !kind.waits && result.code() == Errc::timeout ? result : logged(core, result);
 }
 
-ScopedWork scoped(const Work& work) {
-  return [&work](const LockScope& lock) { work(lock.lost(), lock.fence()); };
-}
-
 }  // namespace
 }  // namespace paddock::facade
 
@@ -253,27 +249,14 @@ Expected<> Connection::with_lock(std::string_view path, const Timeout& timeout,
   return facade::run_locked(core_, {"with_lock", path, timeout}, {recipes::Claim::lock}, work);
 }
 
-Expected<> Connection::with_lock(std::string_view path, const Timeout& timeout, const Work& work) const {
-  return with_lock(path, timeout, facade::scoped(work));
-}
-
 Expected<> Connection::with_read_lock(std::string_view path, const Timeout& timeout,
                                       const ScopedWork& work) const {
   return facade::run_locked(core_, {"with_read_lock", path, timeout}, {recipes::Claim::read}, work);
 }
 
-Expected<> Connection::with_read_lock(std::string_view path, const Timeout& timeout, const Work& work) const {
-  return with_read_lock(path, timeout, facade::scoped(work));
-}
-
 Expected<> Connection::with_write_lock(std::string_view path, const Timeout& timeout,
                                        const ScopedWork& work) const {
   return facade::run_locked(core_, {"with_write_lock", path, timeout}, {recipes::Claim::write}, work);
-}
-
-Expected<> Connection::with_write_lock(std::string_view path, const Timeout& timeout,
-                                       const Work& work) const {
-  return with_write_lock(path, timeout, facade::scoped(work));
 }
 
 Expected<> Connection::with_lock(std::string_view path, const MinHold& hold, const ScopedWork& work) const {
@@ -292,11 +275,6 @@ Expected<> Connection::with_semaphore(std::string_view path, int permits, const 
   return facade::run_locked(core_, {"with_semaphore", path, timeout}, {recipes::Claim::lease, permits}, work);
 }
 
-Expected<> Connection::with_semaphore(std::string_view path, int permits, const Timeout& timeout,
-                                      const Work& work) const {
-  return with_semaphore(path, permits, timeout, facade::scoped(work));
-}
-
 Expected<> Connection::lead(std::string_view path, const std::stop_token& shutdown,
                             const ScopedWork& work) const {
   const auto core = core_;  // `work` may destroy the Connection
@@ -309,10 +287,6 @@ Expected<> Connection::lead(std::string_view path, const std::stop_token& shutdo
     if (result.code() == Errc::cancelled) return {};
     if (result.code() != Errc::lost || call->has_lost_a_lock()) return result;
   }
-}
-
-Expected<> Connection::lead(std::string_view path, const std::stop_token& shutdown, const Work& work) const {
-  return lead(path, shutdown, facade::scoped(work));
 }
 
 Expected<std::string> Connection::leader(std::string_view path, const Timeout& timeout) const {

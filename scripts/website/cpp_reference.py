@@ -28,8 +28,8 @@ PRIVATE = (
     (r"(?m)^(inline namespace v2 \{|\}  // namespace v2)\n", ""),
     (r"(?ms)^ private:\n.*?(?=^\};)", ""),
     (r"(?m)^(template <.*>\n)?class \w+;\n", ""),
-    # The overloads that exist only for a compiler warning, and their comment.
-    (r"(?m)^(  //.*\n)*  template <.*>\n  PADDOCK_IGNORES_RESULT [^{]*\{[^}]*\}\n", ""),
+    # The overload that exists only for a compiler warning.
+    (r"(?m)^  template <.*>\n  PADDOCK_IGNORES_RESULT [^{]*\{[^}]*\}\n", ""),
     (r"facade::\w+ (?=Function>)", "class "),
     # The bodies of functions: on several lines, on one line, and of constructors.
     (r"(?ms)(\)| const) \{\n    .*?^  \}$", r"\1;"),

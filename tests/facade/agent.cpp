@@ -51,8 +51,8 @@ void await(const std::stop_token& token) {
 
 void hold(const paddock::Connection& zk, const std::string& tag, const std::string& kind,
           const std::string& path, const std::stop_token& released) {
-  const auto work = [&](const std::stop_token&, paddock::Fence fence) {
-    say(tag + " ok " + to_string(fence));
+  const auto work = [&](const paddock::LockScope& lock) {
+    say(tag + " ok " + to_string(lock.fence()));
     await(released);
   };
   const auto result = kind == "lock"    ? zk.with_lock(path, released, work)
@@ -91,7 +91,9 @@ void save(const paddock::Connection& zk, const std::string& tag, const std::stri
 
 void lead(const paddock::Connection& zk, const std::string& tag, const std::string& path,
           const std::stop_token& shutdown) {
-  const auto result = zk.lead(path, shutdown, [&](const std::stop_token& lost, paddock::Fence fence) {
+  const auto result = zk.lead(path, shutdown, [&](const paddock::LockScope& leader) {
+    const std::stop_token lost = leader.lost();
+    const paddock::Fence fence = leader.fence();
     std::string last_write = now_ms();
     say(tag + " started " + last_write + " " + to_string(fence));
     {

@@ -41,9 +41,10 @@ void threads_exclude_each_other(Server& server) {
   for (auto& thread : threads) {
     thread = std::jthread([&] {
       for (int round = 0; round < 10; ++round) {
-        OK(zk.with_lock("/lock", kPatience, [&](const std::stop_token& lost, Fence fence) {
-          EXPECT(++inside == 1 && !lost.stop_requested() && latest.exchange(fence) < fence);
-          OK(zk.set("/holder", to_string(fence)));
+        OK(zk.with_lock("/lock", kPatience, [&](const LockScope& lock) {
+          EXPECT(++inside == 1 && !lock.lost().stop_requested() &&
+                 latest.exchange(lock.fence()) < lock.fence());
+          OK(zk.set("/holder", to_string(lock.fence())));
           --inside;
         }));
       }
@@ -58,8 +59,8 @@ void threads_exclude_each_other(Server& server) {
 void exception_releases(Server& server) {
   const auto zk = connect(server.address());
   std::stop_token kept;
-  const auto work = [&](const std::stop_token& lost, Fence) {
-    kept = lost;
+  const auto work = [&](const LockScope& lock) {
+    kept = lock.lost();
     throw Error(Errc::rejected, "from the work");
   };
   EXPECT(thrown_by([&] { zk.with_lock("/lock", kPatience, work); }) == Errc::rejected);
@@ -74,7 +75,7 @@ void waits_end(Server& server) {
   const auto zk = connect(server.address(),
                           {.log = [&](LogLevel, std::string_view line) { log.put(std::string(line)); }});
   FAILS(no_node, zk.leader("/lock"));
-  OK(holder.with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) {
+  OK(holder.with_lock("/lock", kPatience, [&](const LockScope&) {
     EXPECT(zk.leader("/lock").value() == "ann");
     FAILS(timeout, zk.with_lock("/lock", 0s, never_runs));
     // On a busy machine, the server may not answer in that time.
@@ -94,16 +95,16 @@ void shared_and_counted(Server& server) {
     const auto b = connect(server.address(), {.layout = layout});
     const auto c = connect(server.address(), {.layout = layout});
     const std::string root = layout == LockLayout::kazoo ? "/kazoo" : "/curator";
-    OK(a.with_read_lock(root + "/shared", kPatience, [&](const std::stop_token&, Fence) {
+    OK(a.with_read_lock(root + "/shared", kPatience, [&](const LockScope&) {
       OK(b.with_read_lock(root + "/shared", 0s, idle));
       FAILS(timeout, b.with_write_lock(root + "/shared", 0s, never_runs));
       FAILS(timeout, b.with_lock(root + "/shared", 0s, never_runs));
     }));
-    OK(a.with_write_lock(root + "/shared", kPatience, [&](const std::stop_token&, Fence) {
+    OK(a.with_write_lock(root + "/shared", kPatience, [&](const LockScope&) {
       FAILS(timeout, b.with_read_lock(root + "/shared", 0s, never_runs));
     }));
-    OK(a.with_semaphore(root + "/counted", 2, kPatience, [&](const std::stop_token&, Fence) {
-      OK(b.with_semaphore(root + "/counted", 2, kPatience, [&](const std::stop_token&, Fence) {
+    OK(a.with_semaphore(root + "/counted", 2, kPatience, [&](const LockScope&) {
+      OK(b.with_semaphore(root + "/counted", 2, kPatience, [&](const LockScope&) {
         FAILS(timeout, c.with_semaphore(root + "/counted", 2, 0s, never_runs));
         OK(b.set(root + "/written", "under a permit"));
       }));
@@ -117,17 +118,17 @@ void shared_and_counted(Server& server) {
 void nested_locks(Server& server) {
   const auto zk = connect(server.address());
   const auto other = connect(server.address());
-  FAILS(lost, zk.with_lock("/outer", kPatience, [&](const std::stop_token&, Fence) {
+  FAILS(lost, zk.with_lock("/outer", kPatience, [&](const LockScope&) {
     FAILS(already_held, zk.with_lock("/outer", Timeout::never(), never_runs));
     OK(zk.with_lock("/inner", kPatience, idle));
-    FAILS(lost, zk.with_lock("/inner", kPatience, [&](const std::stop_token& lost, Fence) {
+    FAILS(lost, zk.with_lock("/inner", kPatience, [&](const LockScope& lock) {
       delete_lock_node(other, "/outer");
-      await(lost);
+      await(lock.lost());
     }));
   }));
-  OK(other.with_lock("/taken", kPatience, [&](const std::stop_token&, Fence) {
+  OK(other.with_lock("/taken", kPatience, [&](const LockScope&) {
     const std::jthread waiter([&] {
-      FAILS(lost, zk.with_lock("/outer", kPatience, [&](const std::stop_token&, Fence) {
+      FAILS(lost, zk.with_lock("/outer", kPatience, [&](const LockScope&) {
         FAILS(lost, zk.with_lock("/taken", Timeout::never(), never_runs));
       }));
     });
@@ -138,7 +139,7 @@ void nested_locks(Server& server) {
 
 void writes_are_fenced(Server& server) {
   const auto zk = connect(server.address());
-  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const std::stop_token& lost, Fence) {
+  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const LockScope& lock) {
     OK(zk.set("/value", "in time"));
     // Both writes leave before the client can know of the loss, so only the server can reject the second.
     const std::string node = "/lock/" + zk.children("/lock")->at(0);
@@ -146,11 +147,11 @@ void writes_are_fenced(Server& server) {
     FAILS(unknown_outcome, zk.remove(node, 2s));
     FAILS(unknown_outcome, zk.set("/value", "too late", 2s));
     server.reconnect();
-    await(lost);
+    await(lock.lost());
     FAILS(lost, zk.remove("/value"));
   }));
   EXPECT(zk.get("/value")->data == "in time");
-  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) {
+  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const LockScope&) {
     const std::string node = "/lock/" + zk.children("/lock")->at(0);
     server.cut_off();
     FAILS(unknown_outcome, zk.remove(node, 2s));
@@ -175,8 +176,8 @@ void nothing_delays_lost(Server& server) {
   std::vector<std::jthread> holders;
   for (const char* path : {"/a", "/b", "/c"}) {
     holders.emplace_back([&, path] {
-      FAILS(lost, zk.with_lock(path, kPatience, [&](const std::stop_token& lost, Fence) {
-        const std::stop_callback callback(lost, block);
+      FAILS(lost, zk.with_lock(path, kPatience, [&](const LockScope& lock) {
+        const std::stop_callback callback(lock.lost(), block);
         holding.put(true);
         unblocked.wait();
       }));
@@ -190,13 +191,13 @@ void nothing_delays_lost(Server& server) {
 
 void restart_keeps_and_expiry_loses(Server& server) {
   const auto zk = connect(server.address());
-  OK(zk.with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) {
+  OK(zk.with_lock("/lock", kPatience, [&](const LockScope&) {
     server.restart();
     EXPECT(zk.children("/lock")->size() == 1);
   }));
-  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const std::stop_token& lost, Fence) {
+  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const LockScope& lock) {
     server.expire_session(zk);
-    await(lost);
+    await(lock.lost());
   }));
   OK(zk.with_lock("/lock", 0s, idle));
 }
@@ -205,12 +206,12 @@ void lead_campaigns_again(Server& server) {
   const auto zk = connect(server.address());
   std::stop_source shutdown;
   std::vector<Fence> terms;
-  OK(zk.lead("/election", shutdown, [&](const std::stop_token& lost, Fence fence) {
-    terms.push_back(fence);
+  OK(zk.lead("/election", shutdown, [&](const LockScope& lock) {
+    terms.push_back(lock.fence());
     if (terms.size() == 1) server.expire_session(zk);
     if (terms.size() == 2) delete_lock_node(connect(server.address()), "/election");
     if (terms.size() == 3) shutdown.request_stop();
-    await(lost);
+    await(lock.lost());
     if (terms.size() == 3) OK(zk.set("/state", "saved after the shutdown"));
   }));
   EXPECT(terms.size() == 3 && terms[0] < terms[1] && terms[1] < terms[2]);
@@ -328,9 +329,9 @@ void close_waits_for_work(Server& server) {
   const Registration outliving = shared.watch("/setting", [](const Expected<Node>&) {});
   const auto member = shared.join("/group", "ann");
   const std::jthread holder([&] {
-    FAILS(closed, shared.lead("/lock", std::stop_token(), [&](const std::stop_token& lost, Fence) {
+    FAILS(closed, shared.lead("/lock", std::stop_token(), [&](const LockScope& lock) {
       holding.put(true);
-      await(lost);
+      await(lock.lost());
       FAILS(closed, shared.get("/"));
       FAILS(timeout, other.with_lock("/lock", 300ms, never_runs));
       has_stopped = true;
@@ -346,9 +347,9 @@ void close_waits_for_work(Server& server) {
 
 void callbacks_destroy_their_owners(Server& server) {
   std::optional<Connection> zk = connect(server.address());
-  FAILS(closed, zk->with_lock("/lock", kPatience, [&](const std::stop_token& lost, Fence) {
+  FAILS(closed, zk->with_lock("/lock", kPatience, [&](const LockScope& lock) {
     zk.reset();
-    await(lost);
+    await(lock.lost());
   }));
   zk = connect(server.address());
   OK(zk->with_lock("/lock", 0s, idle));
@@ -485,7 +486,7 @@ void sasl_logins(Server&) {
                     "java.security.auth.login.config=" + jaas}});
   const auto ann = connect(server.address(), {.login = UserLogin{UserLogin::Method::sasl, "ann", "secret"},
                                               .private_nodes = true});
-  OK(ann.with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) { OK(ann.set("/private", "x")); }));
+  OK(ann.with_lock("/lock", kPatience, [&](const LockScope&) { OK(ann.set("/private", "x")); }));
   FAILS(no_auth, connect(server.address()).lead("/lock", std::stop_token(), never_runs));
   const auto wrong = connect(server.address(), {.login = UserLogin{UserLogin::Method::sasl, "ann", "wrong"}});
   FAILS(auth_failed, wrong.lead("/lock", std::stop_token(), never_runs));
@@ -575,9 +576,9 @@ void shutdown_reaches_inner_locks(Server& server) {
       const std::jthread waiter(
           [&] { FAILS(cancelled, leader.with_lock("/taken", Timeout::never(), never_runs)); });
       await_children(other, "/taken", 2);
-      OK(zk.with_lock("/inner", kPatience, [&](const std::stop_token& lost, Fence) {
+      OK(zk.with_lock("/inner", kPatience, [&](const LockScope& lock) {
         // This callback runs before that of the library, and waits for it.
-        const std::stop_callback blocking(shutdown.get_token(), [&] { await(lost); });
+        const std::stop_callback blocking(shutdown.get_token(), [&] { await(lock.lost()); });
         shutdown.request_stop();
         OK(zk.set("/state", "saved"));
       }));
@@ -724,7 +725,7 @@ void forked_child(Server& server) {
   Registration watch = zk->watch("/setting", [](const Expected<Node>&) {});
   Registration member = zk->join("/group", "parent").value();
   pid_t child = 0;
-  const Expected<> result = zk->with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) {
+  const Expected<> result = zk->with_lock("/lock", kPatience, [&](const LockScope&) {
     child = ::fork();
     if (child == 0) return;
     int status = 1;

@@ -70,8 +70,8 @@ inline void await(const std::stop_token& token) {
   fired.take();
 }
 
-inline void idle(const std::stop_token&, Fence) {}
-inline void never_runs(const std::stop_token&, Fence) {
+inline void idle(const LockScope&) {}
+inline void never_runs(const LockScope&) {
   EXPECT(false);
 }
 

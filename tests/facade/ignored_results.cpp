@@ -9,7 +9,6 @@
 #pragma clang diagnostic ignored "-Wunused-result"
 #endif
 
-using paddock::Fence;
 using paddock::LockScope;
 
 struct Task {};
@@ -21,15 +20,13 @@ struct std::coroutine_traits<Task, Args...> {
 };
 
 Task scoped_task(const LockScope& lock);
-Task token_task(const std::stop_token& lost, Fence fence);
 
 void ignored_results(const paddock::Connection& zk, const std::stop_source& shutdown) {
-  const auto write = [&](const std::stop_token&, Fence) { return zk.set("/a", ""); };
+  const auto write = [&](const LockScope&) { return zk.set("/a", ""); };
   zk.with_lock("/a", {}, [](const LockScope& lock) { return lock.set("/a", ""); });  // warns
   zk.with_lock("/a", {}, [](const auto& lock) { return lock.get("/a"); });           // warns
   zk.with_lock("/a", {}, [&](auto&&...) { return zk.get("/a"); });                   // warns
   zk.with_lock("/a", {}, scoped_task);                                               // warns
-  zk.with_lock("/a", {}, token_task);                                                // warns
   zk.with_lock("/a", {}, write);                                                     // warns
   zk.with_read_lock("/a", {}, write);                                                // warns
   zk.with_write_lock("/a", {}, write);                                               // warns
@@ -40,5 +37,4 @@ void ignored_results(const paddock::Connection& zk, const std::stop_source& shut
 
   zk.with_lock("/a", {}, [](const LockScope& lock) { return lock.set("/a", "").value(); });
   zk.with_lock("/a", {}, [](const auto& lock) { return lock.is_lost(); });
-  zk.with_lock("/a", {}, [](const auto&, auto fence) { return fence.value(); });
 }

@@ -30,10 +30,8 @@ using namespace std::chrono_literals;
 int main(int, char** argv) {
   std::stop_token shutdown;
   auto zk = paddock::connect(argv[1]);
-  zk.with_lock("/locks/report", 10s, [](std::stop_token lost, paddock::Fence fence) { /* work */ });
-  zk.lead("/elections/scheduler", shutdown, [](std::stop_token lost, paddock::Fence fence) { /* work */ });
   zk.with_lock("/locks/report", 10s, [](const paddock::LockScope& lock) { /* work */ });
-  zk.with_lock("/locks/report", 10s, [](auto&&...) { /* fits both forms */ });
+  zk.lead("/elections/scheduler", shutdown, [](const auto& leader) { /* work */ });
 }
 """
 

@@ -3,7 +3,6 @@
 //
 // Each output line is an event, and its times are those of Python's time.monotonic(). The input line `close`
 // replaces the Connection, and `stop` ends all calls but keeps the watches. The program ends with its input.
-// With -DWITHOUT_LOCK_SCOPE it uses only the interface of release 0.3.0.
 #include <paddock/paddock.h>
 
 #include <atomic>
@@ -33,7 +32,7 @@ void report(const Words&... words) {
   std::cout << line.str() << std::endl;
 }
 
-// What a work knows of its lock, in either form.
+// What a work knows of its lock. It uses either its LockScope, or the Connection and the stop token.
 struct Held {
   const Connection& zk;
   std::function<bool()> is_lost;
@@ -186,18 +185,14 @@ class Actor {
       report("term", id, kind, path, held.fence, start, term.checked, term.wrote, now());
       term_ = outer;
     };
-    Expected<> result;
-    const auto with_token = [&](const std::stop_token& lost, Fence fence) {
-      run({zk, [&] { return lost.stop_requested(); }, fence, false});
+    const auto with_token = [&](const LockScope& scope) {
+      run({zk, [lost = scope.lost()] { return lost.stop_requested(); }, scope.fence(), false});
     };
-#ifdef WITHOUT_LOCK_SCOPE
-    result = call(zk, kind, path, wait, with_token);
-#else
     const auto with_scope = [&](const LockScope& scope) {
       run({scope, [&] { return scope.is_lost(); }, scope.fence(), true});
     };
-    result = below(3) == 0 ? call(zk, kind, path, wait, with_token) : call(zk, kind, path, wait, with_scope);
-#endif
+    const Expected<> result =
+        below(3) == 0 ? call(zk, kind, path, wait, with_token) : call(zk, kind, path, wait, with_scope);
     report("result", id, kind, path, static_cast<int>(result.code()));
     return result.code();
   }

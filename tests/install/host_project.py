@@ -33,7 +33,7 @@ int main(int, char** argv) {
   testing::Server server({.program = argv[1]});
   const Connection zk = connect(server.address(), ConnectOptions());
   BlockingClient other(server.address());
-  const Expected<> done = zk.with_lock("/lock", Timeout(60s), [&](const std::stop_token&, Fence) {
+  const Expected<> done = zk.with_lock("/lock", Timeout(60s), [&](const LockScope&) {
     const Outcome<LockGuard> guard = Lock(other, "/lock").try_acquire(60s);
     std::cout << guard.error_name() << '\\n';
   });

@@ -169,16 +169,16 @@ class References(unittest.TestCase):
         page = parsed(site / "cpp-reference.html")
         names, text = {name for _, name, _ in page["entries"]}, words(page["text"])
         for header in (TOP / "client/facade/headers/paddock").glob("*.h"):
-            public = re.sub(r"(?ms)^ private:.*?^\};|^// Not for programs.*?^inline|^  // These only add the warning.*?$", "", header.read_text())
+            public = re.sub(r"(?ms)^ private:.*?^\};|^// Not for programs.*?^inline", "", header.read_text())
             declared = set(re.findall(r"(?m)^ {0,2}(?!//|#)\S[^(=\n]* (\w+)\(", public)) - {"bool", "visibility"}
             self.assertGreater(len(declared), 5)
             self.assertEqual(declared - names, set())
             self.assertEqual([line for line in re.findall(r"// (?!namespace)(.*)", public) if words(line) not in text], [])
-        self.assertNotRegex(page["text"], r"facade|core_|v1|PADDOCK_IGNORES")
+        self.assertNotRegex(page["text"], r"facade|core_|v2|PADDOCK_IGNORES")
 
     def test_a_shared_cpp_comment_describes_its_declarations_and_no_others(self):
         entries = parsed(site / "cpp-reference.html")["entries"]
-        for name, count, start in (("lead", 4, "Waits to be elected"), ("with_semaphore", 2, "The same for a counted lock"),
+        for name, count, start in (("lead", 2, "Waits to be elected"), ("with_semaphore", 1, "The same for a counted lock"),
                                    ("children", 1, "These, leader()"), ("start", 1, "The two halves")):
             self.assertEqual([text.strip()[:len(start)] for _, its_name, text in entries if its_name == name], [start] * count)
         self.assertEqual([name for _, name, text in entries if text.strip().startswith("Fires for the same reasons")], ["lost"])

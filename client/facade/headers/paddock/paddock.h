@@ -201,10 +201,6 @@ class Fence {
 std::string to_string(Fence fence);  // in decimal
 std::ostream& operator<<(std::ostream& out, Fence fence);
 
-// A ScopedWork that gets only LockScope::lost() and LockScope::fence(). A token cannot read the clock, so
-// right after a pause of the process, `lost` may be unset although another client has the lock.
-using Work = std::function<void(std::stop_token lost, Fence fence)>;
-
 }  // namespace v2
 
 // Not for programs: these select the works that get a compiler warning.
@@ -213,20 +209,17 @@ template <class Result>
 inline constexpr bool kIsExpected = false;
 template <class T>
 inline constexpr bool kIsExpected<Expected<T>> = true;
-template <class Result, class... Args>
+template <class Result>
 concept CoroutineResult = !std::is_void_v<Result> && requires {
-  typename std::coroutine_traits<Result, Args...>::promise_type;
+  typename std::coroutine_traits<Result, const LockScope&>::promise_type;
 };
-template <class Function, class... Args>
-concept WorkWithResult = kIsExpected<std::remove_cvref_t<std::invoke_result_t<Function&, Args...>>> ||
-    CoroutineResult<std::invoke_result_t<Function&, Args...>, Args...>;
 template <class Function>
-concept TokenWorkWithResult = WorkWithResult<Function, std::stop_token, Fence>;
+concept TakesScope = std::is_invocable_v<Function&, const LockScope&>;
 template <class Function>
-concept TakesOnlyScope =
-    !std::is_constructible_v<Work, Function> && std::is_invocable_v<Function&, const LockScope&>;
+using WorkResult = std::invoke_result_t<Function&, const LockScope&>;
 template <class Function>
-concept ScopedWorkWithResult = TakesOnlyScope<Function> && WorkWithResult<Function, const LockScope&>;
+concept WorkWithResult = TakesScope<Function> &&
+    (kIsExpected<std::remove_cvref_t<WorkResult<Function>>> || CoroutineResult<WorkResult<Function>>);
 }  // namespace facade
 
 #define PADDOCK_IGNORES_RESULT \
@@ -240,10 +233,9 @@ inline namespace v2 {
 // compiler warns if it returns an Expected, or is a coroutine, which would continue without the lock.
 class ScopedWork : public std::function<void(const LockScope&)> {
  public:
-  // A function that accepts both forms of arguments is a Work.
-  template <facade::TakesOnlyScope Function>
+  template <facade::TakesScope Function>
   ScopedWork(Function work) : std::function<void(const LockScope&)>(std::move(work)) {}
-  template <facade::ScopedWorkWithResult Function>
+  template <facade::WorkWithResult Function>
   PADDOCK_IGNORES_RESULT ScopedWork(Function work) : std::function<void(const LockScope&)>(std::move(work)) {}
 };
 
@@ -445,12 +437,9 @@ class Connection {
   // error it has not run. Contenders are served in order of arrival, and threads exclude each other as
   // processes do. The timeout limits only the wait. With 0s, the call fails if the lock is taken.
   Expected<> with_lock(std::string_view path, const Timeout& timeout, const ScopedWork& work) const;
-  Expected<> with_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
   // The same for a shared lock, which admits any number of readers or one writer.
   Expected<> with_read_lock(std::string_view path, const Timeout& timeout, const ScopedWork& work) const;
-  Expected<> with_read_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
   Expected<> with_write_lock(std::string_view path, const Timeout& timeout, const ScopedWork& work) const;
-  Expected<> with_write_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
   // The same for the exclusive locks with a minimum hold: with_lock(path, paddock::min_hold(5min), work).
   Expected<> with_lock(std::string_view path, const MinHold& hold, const ScopedWork& work) const;
   Expected<> with_write_lock(std::string_view path, const MinHold& hold, const ScopedWork& work) const;
@@ -460,8 +449,6 @@ class Connection {
   // result is Errc::unavailable. Errc::timeout means that all permits were seen taken.
   Expected<> with_semaphore(std::string_view path, int permits, const Timeout& timeout,
                             const ScopedWork& work) const;
-  Expected<> with_semaphore(std::string_view path, int permits, const Timeout& timeout,
-                            const Work& work) const;
 
   // Waits to be elected, however long that takes, and runs `work` as the leader. After a loss, it waits for
   // `work` to return and campaigns again. Returns success after `shutdown`, or when `work` returns without a
@@ -479,10 +466,6 @@ class Connection {
   // state. Never trigger `shutdown` in a signal handler; see "Signals" above.
   Expected<> lead(std::string_view path, const std::stop_token& shutdown, const ScopedWork& work) const;
   Expected<> lead(std::string_view path, const std::stop_source& shutdown, const ScopedWork& work) const {
-    return lead(path, shutdown.get_token(), work);
-  }
-  Expected<> lead(std::string_view path, const std::stop_token& shutdown, const Work& work) const;
-  Expected<> lead(std::string_view path, const std::stop_source& shutdown, const Work& work) const {
     return lead(path, shutdown.get_token(), work);
   }
   // The ConnectOptions::id of the leader, or of an exclusive lock's holder. Errc::no_node: there is none.
@@ -583,33 +566,6 @@ class Connection {
   // work runs. Inside a work or a callback, it returns at once and the rest happens later. A warning names
   // each lock whose work is still running after 2 s.
   void close() const;
-
-  // These only add the warning that ScopedWork describes to the forms that take a Work.
-  template <facade::TokenWorkWithResult Function>
-  PADDOCK_IGNORES_RESULT Expected<> with_lock(std::string_view path, const Timeout& timeout,
-                                              Function work) const {
-    return with_lock(path, timeout, Work(std::move(work)));
-  }
-  template <facade::TokenWorkWithResult Function>
-  PADDOCK_IGNORES_RESULT Expected<> with_read_lock(std::string_view path, const Timeout& timeout,
-                                                   Function work) const {
-    return with_read_lock(path, timeout, Work(std::move(work)));
-  }
-  template <facade::TokenWorkWithResult Function>
-  PADDOCK_IGNORES_RESULT Expected<> with_write_lock(std::string_view path, const Timeout& timeout,
-                                                    Function work) const {
-    return with_write_lock(path, timeout, Work(std::move(work)));
-  }
-  template <facade::TokenWorkWithResult Function>
-  PADDOCK_IGNORES_RESULT Expected<> with_semaphore(std::string_view path, int permits, const Timeout& timeout,
-                                                   Function work) const {
-    return with_semaphore(path, permits, timeout, Work(std::move(work)));
-  }
-  template <class Shutdown, facade::TokenWorkWithResult Function>
-  PADDOCK_IGNORES_RESULT Expected<> lead(std::string_view path, const Shutdown& shutdown,
-                                         Function work) const {
-    return lead(path, shutdown, Work(std::move(work)));
-  }
 
  private:
   friend class facade::Core;
