@@ -204,12 +204,6 @@ Expected<> InstanceRegistration::set_healthy(bool is_healthy, const Timeout& tim
 
 Expected<InstanceRegistration> Connection::register_instance(std::string_view service,
                                                              const InstanceInfo& instance,
-                                                             const Timeout& timeout) const {
-  return register_instance(service, instance, timeout, InstanceOptions());
-}
-
-Expected<InstanceRegistration> Connection::register_instance(std::string_view service,
-                                                             const InstanceInfo& instance,
                                                              const Timeout& timeout,
                                                              const InstanceOptions& options) const {
   const auto path = facade::service_path("register_instance", service);

@@ -489,17 +489,15 @@ class Connection {
   Expected<Registration> keep_node(std::string_view path, std::string_view data,
                                    const Timeout& timeout = {}) const;
 
-  // Registers a healthy instance until the result ends, also through new sessions. The instance of a crashed
+  // Registers an instance until the result ends, also through new sessions. The instance of a crashed
   // process stays until its session expires. `service` is a name such as "web", which stands for
   // "/services/web", or such a path with another base. DNS, Consul's API, `paddock service` and Curator see
   // the instance. Its node is named ADDRESS:PORT. If several sessions register this name, the last one
-  // keeps the node, and an earlier one returns when that one leaves.
+  // keeps the node, and an earlier one returns when that one leaves. It starts healthy, unless you call
+  // register_instance("web", {"10.0.0.7", 80}, 30s, {.healthy = false}).
   Expected<InstanceRegistration> register_instance(std::string_view service, const InstanceInfo& instance,
-                                                   const Timeout& timeout = {}) const;
-  // The same with options: register_instance("web", {"10.0.0.7", 80}, 30s, {.healthy = false}).
-  Expected<InstanceRegistration> register_instance(std::string_view service, const InstanceInfo& instance,
-                                                   const Timeout& timeout,
-                                                   const InstanceOptions& options) const;
+                                                   const Timeout& timeout = {},
+                                                   const InstanceOptions& options = {}) const;
   // The healthy instances of a service, whoever has registered them, sorted by address and port. As with
   // Consul's `?passing`, the name matches in any letter case, and an unknown service is empty. Nodes that are
   // invalid or unreadable are omitted. Errc::no_auth: the service itself is unreadable.
