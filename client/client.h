@@ -88,8 +88,6 @@ struct Outcome {
   bool forked() const { return err == ErrorCode::api_error && cause == Cause::forked; }
   // For messages: "Busy", "Cancelled", "UsedAfterFork" or the name of `err`.
   std::string_view error_name() const { return error_name_of(err, cause); }
-
-  PADDOCK_BINDS_TO(err, value)
 };
 
 // The same for a lock. The compiler warns if a program discards it or tests it as a temporary, because
@@ -116,8 +114,6 @@ struct [[nodiscard("the lock is released at once; store the result in a variable
   PADDOCK_DROPS_LOCK bool cancelled() && { return std::as_const(*this).cancelled(); }
   template <class = void>
   PADDOCK_DROPS_LOCK bool busy() && { return std::as_const(*this).busy(); }
-
-  PADDOCK_BINDS_TO(err, value)
 };
 struct Nothing {};
 
@@ -314,9 +310,3 @@ class Client {
 };
 
 }  // namespace paddock::client
-
-template <class T>
-struct std::tuple_size<paddock::client::Outcome<T>> : std::integral_constant<std::size_t, 2> {};
-template <std::size_t Index, class T>
-struct std::tuple_element<Index, paddock::client::Outcome<T>>
-    : std::tuple_element<Index, std::tuple<paddock::ErrorCode, T>> {};

@@ -10,10 +10,7 @@
 // a callable ends with a CaptureCheck parameter.
 #pragma once
 
-#include <cstddef>
-#include <tuple>
 #include <type_traits>
-#include <utility>
 
 namespace paddock::client::coro_detail {
 
@@ -58,19 +55,3 @@ struct CaptureCheck<F> {
 };
 
 }  // namespace paddock::client::coro_detail
-
-// Limits structured bindings of a struct to the listed members, so that `auto [a, b] = value` does not depend
-// on members that are added after them. The struct also needs std::tuple_size and std::tuple_element.
-#define PADDOCK_BINDS_TO(...)                                 \
-  template <std::size_t Index>                                \
-  auto& get()& {                                              \
-    return std::get<Index>(std::tie(__VA_ARGS__));            \
-  }                                                           \
-  template <std::size_t Index>                                \
-  const auto& get() const& {                                  \
-    return std::get<Index>(std::tie(__VA_ARGS__));            \
-  }                                                           \
-  template <std::size_t Index>                                \
-  auto&& get()&& {                                            \
-    return std::move(std::get<Index>(std::tie(__VA_ARGS__))); \
-  }

@@ -100,9 +100,10 @@ Outcome<Nothing> LockingQueue::put_all(const std::vector<std::string>& items, in
 
 Outcome<LockingQueue::Taken> LockingQueue::take(const Limits& limits) {
   Outcome<recipes::LockingQueue::Taken> taken = queue_.run(&recipes::LockingQueue::take, limits);
-  auto& [data, name, hold] = taken.value;
-  return {
-      taken.err, {std::move(data), std::move(name), LockGuard(queue_.loop(), std::move(hold))}, taken.cause};
+  auto& item = taken.value;
+  return {taken.err,
+          {std::move(item.data), std::move(item.name), LockGuard(queue_.loop(), std::move(item.mine))},
+          taken.cause};
 }
 
 Outcome<Nothing> LockingQueue::finish(Taken taken, const Limits& limits) {

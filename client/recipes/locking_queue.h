@@ -27,8 +27,6 @@ class LockingQueue {
     std::string name;
     Hold mine;
     [[no_unique_address]] client::coro_detail::CoAwaitCheck co_await_check = PADDOCK_CO_AWAIT_CHECK;
-
-    PADDOCK_BINDS_TO(data, name, mine)
   };
   struct Paths {
     std::string entries;
@@ -52,9 +50,3 @@ class LockingQueue {
 };
 
 }  // namespace paddock::recipes
-
-template <>
-struct std::tuple_size<paddock::recipes::LockingQueue::Taken> : std::integral_constant<std::size_t, 3> {};
-template <std::size_t Index>
-struct std::tuple_element<Index, paddock::recipes::LockingQueue::Taken>
-    : std::tuple_element<Index, std::tuple<std::string, std::string, paddock::recipes::Hold>> {};

@@ -21,8 +21,6 @@ class SharedValue {
     std::string data;
     int32_t version = 0;
     [[no_unique_address]] client::coro_detail::CoAwaitCheck co_await_check = PADDOCK_CO_AWAIT_CHECK;
-
-    PADDOCK_BINDS_TO(data, version)
   };
 
   // `seed`: what it is at first, where nobody has made it yet.
@@ -41,9 +39,3 @@ class SharedValue {
 };
 
 }  // namespace paddock::recipes
-
-template <>
-struct std::tuple_size<paddock::recipes::SharedValue::Seen> : std::integral_constant<std::size_t, 2> {};
-template <std::size_t Index>
-struct std::tuple_element<Index, paddock::recipes::SharedValue::Seen>
-    : std::tuple_element<Index, std::tuple<std::string, int32_t>> {};

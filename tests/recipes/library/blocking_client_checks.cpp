@@ -54,8 +54,7 @@ void threads_share_every_operation(const std::string& servers) {
     EXPECT(zk.session_id() == zk.session_handle().id && zk.session_timeout() > 0ms);
     EXPECT(zk.connection_state() == ConnectionState::connected && zk.last_error().empty());
   });
-  const auto [err, sum] = zk.get("/ops/sum");
-  EXPECT(err == ErrorCode::ok && sum.data == "40");
+  EXPECT(OK(zk.get("/ops/sum")).data == "40");
 }
 
 template <class Exception>

@@ -49,8 +49,7 @@ recipes::Async<void> correct(blocking::BlockingClient& zk, blocking::Lock& lock,
   auto again = lock.try_acquire();
   while (again.busy() && !(again = lock.acquire())) continue;
   const blocking::LockGuard kept = lock.acquire().value;
-  const auto [err, bound] = lock.acquire();
-  if (kept && bound && err == ErrorCode::ok && zk.get("/") && !zk.get("/").timed_out()) work();
+  if (kept && zk.get("/") && !zk.get("/").timed_out()) work();
   auto hold = co_await async_lock.acquire();
   if (hold && hold.value) co_await hold.value.release();
 }

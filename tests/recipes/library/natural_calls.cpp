@@ -155,9 +155,8 @@ Async<void> data(ClientPtr zk) {
   SharedValue value(zk, at("value"), kText);
   OK(co_await value.set(kText));
   const SharedValue::Seen seen = OK(co_await value.get());
-  const auto [err, changed] = co_await value.try_set(seen, seen.data + "!");
-  const auto& [text, version] = changed;
-  EXPECT(err == ErrorCode::ok && text.ends_with('!') && version == seen.version + 1);
+  const SharedValue::Seen changed = OK(co_await value.try_set(seen, seen.data + "!"));
+  EXPECT(changed.data.ends_with('!') && changed.version == seen.version + 1);
 
   Queue queue(zk, at("queue"));
   OK(co_await queue.put(kText));
@@ -169,8 +168,7 @@ Async<void> data(ClientPtr zk) {
   OK(co_await work.put(kText));
   OK(co_await work.put_all(std::vector<std::string>(2, kText)));
   LockingQueue::Taken taken = OK(co_await work.take());
-  const auto& [item, name, mine] = taken;
-  EXPECT(item == kText && mine.path().ends_with(name));
+  EXPECT(taken.data == kText && taken.mine.path().ends_with(taken.name));
   OK(co_await work.finish(std::move(taken)));
   TreeCache cache(zk, at("work"));
   OK(co_await cache.until_ready(60s));
