@@ -98,21 +98,16 @@ struct [[nodiscard("the lock is released at once; store the result in a variable
   T value{};
   Cause cause = Cause::deadline;
 
-  explicit operator bool() const { return err == ErrorCode::ok; }
-  bool timed_out() const { return err == ErrorCode::operation_timeout && cause == Cause::deadline; }
-  bool cancelled() const { return err == ErrorCode::operation_timeout && cause == Cause::cancelled; }
-  bool busy() const { return err == ErrorCode::operation_timeout && cause == Cause::busy; }
+  explicit operator bool() const& { return err == ErrorCode::ok; }
+  bool timed_out() const& { return err == ErrorCode::operation_timeout && cause == Cause::deadline; }
+  bool cancelled() const& { return err == ErrorCode::operation_timeout && cause == Cause::cancelled; }
+  bool busy() const& { return err == ErrorCode::operation_timeout && cause == Cause::busy; }
   bool forked() const { return err == ErrorCode::api_error && cause == Cause::forked; }
   std::string_view error_name() const { return error_name_of(err, cause); }
 
-  // Only templates may overload the functions above, which have no ref-qualifier.
-  template <class = void>
   PADDOCK_DROPS_LOCK explicit operator bool() && { return err == ErrorCode::ok; }
-  template <class = void>
   PADDOCK_DROPS_LOCK bool timed_out() && { return std::as_const(*this).timed_out(); }
-  template <class = void>
   PADDOCK_DROPS_LOCK bool cancelled() && { return std::as_const(*this).cancelled(); }
-  template <class = void>
   PADDOCK_DROPS_LOCK bool busy() && { return std::as_const(*this).busy(); }
 };
 struct Nothing {};

@@ -117,7 +117,7 @@ LockGuard& LockGuard::operator=(LockGuard&& other) noexcept {
   return *this;
 }
 
-Zxid LockGuard::fence() const {
+Zxid LockGuard::fence() const& {
   return state_ ? state_->fence : Zxid();
 }
 
@@ -125,7 +125,7 @@ std::string LockGuard::path() const {
   return state_ ? state_->path : std::string();
 }
 
-std::stop_token LockGuard::lost() const {
+std::stop_token LockGuard::lost() const& {
   if (is_usable()) {
     state_->note_check();
     state_->has_token = true;

@@ -43,13 +43,13 @@ class LockGuard {
   ~LockGuard();
 
   // True while it is neither released nor lost.
-  explicit operator bool() const { return !is_lost(); }
+  explicit operator bool() const& { return !is_lost(); }
   // The fencing token and the path of the node. 0 and "" for an empty guard.
-  Zxid fence() const;
+  Zxid fence() const&;
   std::string path() const;
   // Triggered when the guard is lost or released. After a loss, a std::stop_callback runs on a thread that
   // serves only this guard, so it may block.
-  std::stop_token lost() const;
+  std::stop_token lost() const&;
   // With LossPolicy::before_expiry it reads the clock. After a pause of the process it is therefore true at
   // once, even before lost() is triggered.
   bool is_lost() const;
@@ -57,18 +57,9 @@ class LockGuard {
   bool wait_lost(const Limits& limits = {}) const;
 
   // The compiler warns if these are called on a temporary guard.
-  template <class = void>
-  PADDOCK_DROPS_LOCK explicit operator bool() && {
-    return !is_lost();
-  }
-  template <class = void>
-  PADDOCK_DROPS_LOCK Zxid fence() && {
-    return std::as_const(*this).fence();
-  }
-  template <class = void>
-  PADDOCK_DROPS_LOCK std::stop_token lost() && {
-    return std::as_const(*this).lost();
-  }
+  PADDOCK_DROPS_LOCK explicit operator bool() && { return !is_lost(); }
+  PADDOCK_DROPS_LOCK Zxid fence() && { return std::as_const(*this).fence(); }
+  PADDOCK_DROPS_LOCK std::stop_token lost() && { return std::as_const(*this).lost(); }
 
   // As Hold::set_data.
   Outcome<Nothing> set_data(const std::string& data, const Limits& limits = {}) const;

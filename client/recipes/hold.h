@@ -147,33 +147,24 @@ class Hold {
   ~Hold() = default;
 
   // False for an empty handle: default-constructed, moved from, or after release(). A lost one is not empty.
-  explicit operator bool() const { return share_ != nullptr; }
+  explicit operator bool() const& { return share_ != nullptr; }
   // True also for an empty handle. With LossPolicy::before_expiry it reads the clock, so it is correct
   // immediately after a pause of the process.
   bool is_lost() const { return !share_ || share_->holding->is_lost(); }
 
   // The next four functions require a handle that is not empty.
   // The fencing token: the zxid that created the node. It increases from one holder to the next.
-  Zxid fence() const { return share_->holding->node().fence; }
+  Zxid fence() const& { return share_->holding->node().fence; }
   const std::string& path() const { return share_->holding->node().path; }
   // Triggered on the client's executor after a loss. It can lag behind is_lost().
-  std::stop_token lost() const { return share_->holding->lost(); }
+  std::stop_token lost() const& { return share_->holding->lost(); }
   // Exempts this handle from "Asking again" above.
   void keep_until_released() const { share_->holding->keep(); }
 
   // The compiler warns if these are called on a temporary handle.
-  template <class = void>
-  PADDOCK_DROPS_LOCK explicit operator bool() && {
-    return share_ != nullptr;
-  }
-  template <class = void>
-  PADDOCK_DROPS_LOCK Zxid fence() && {
-    return std::as_const(*this).fence();
-  }
-  template <class = void>
-  PADDOCK_DROPS_LOCK std::stop_token lost() && {
-    return std::as_const(*this).lost();
-  }
+  PADDOCK_DROPS_LOCK explicit operator bool() && { return share_ != nullptr; }
+  PADDOCK_DROPS_LOCK Zxid fence() && { return std::as_const(*this).fence(); }
+  PADDOCK_DROPS_LOCK std::stop_token lost() && { return std::as_const(*this).lost(); }
 
   Reference reference() const { return share_; }
   // Another handle of the same node. Empty if all were released.
