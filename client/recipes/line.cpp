@@ -224,19 +224,6 @@ Async<Outcome<std::vector<Position>>> line_of(ClientPtr zk, std::string director
   co_return line;
 }
 
-// The names of the nodes that must go before `mine` has its turn, first come first.
-std::vector<std::string> blockers_of(const std::vector<Position>& line, size_t mine, size_t seats) {
-  std::vector<std::string> before;
-  for (size_t i = 0; i < mine; ++i) {
-    // The reading node of a writer that keeps on reading has the writer's number.
-    const bool same = line[i].came_with(line[mine]);
-    if (!same && (!line[mine].shared || !line[i].shared)) before.push_back(line[i].name);
-  }
-  if (before.size() < seats) return {};
-  before.resize(before.size() - seats + 1);
-  return before;
-}
-
 // A client's watch on one release marker, which its contenders share. A marker may never be created, so the
 // last owner removes the watch. own_watches() would leave it to an application that listens to all events.
 class MarkerWatch : public std::enable_shared_from_this<MarkerWatch> {
@@ -479,9 +466,16 @@ Async<Outcome<std::vector<Position>>> read_line(ClientPtr zk, std::string direct
   co_return co_await line_of(zk, directory, std::move(children.value.names), limits);
 }
 
-std::optional<std::string> in_the_way(const std::vector<Position>& line, size_t mine, size_t seats) {
-  const std::vector<std::string> blockers = blockers_of(line, mine, seats);
-  return blockers.empty() ? std::nullopt : std::optional(blockers.back());
+std::vector<std::string> blockers_of(const std::vector<Position>& line, size_t mine, size_t seats) {
+  std::vector<std::string> before;
+  for (size_t i = 0; i < mine; ++i) {
+    // The reading node of a writer that keeps on reading has the writer's number.
+    const bool same = line[i].came_with(line[mine]);
+    if (!same && (!line[mine].shared || !line[i].shared)) before.push_back(line[i].name);
+  }
+  if (before.size() < seats) return {};
+  before.resize(before.size() - seats + 1);
+  return before;
 }
 
 Async<Outcome<Hold>> stand_in_line(ClientPtr zk, LineOptions options, Limits limits) {

@@ -50,8 +50,8 @@ struct LineOptions {
 // The places of the directory, first come first.
 Async<Outcome<std::vector<Position>>> read_line(ClientPtr zk, std::string directory, Limits limits);
 
-// Which node has to go before `mine` may have its turn: the nearest one. Pure.
-std::optional<std::string> in_the_way(const std::vector<Position>& line, size_t mine, size_t seats);
+// The names of the nodes that must go before `mine` has its turn, first come first. Pure.
+std::vector<std::string> blockers_of(const std::vector<Position>& line, size_t mine, size_t seats);
 
 // Stands in line and waits for the turn.
 Async<Outcome<Hold>> stand_in_line(ClientPtr zk, LineOptions options, Limits limits);

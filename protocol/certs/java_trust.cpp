@@ -214,7 +214,7 @@ void believe(X509_STORE_CTX* context, const Path& path) {
   X509_STORE_CTX_set_error(context, X509_V_OK);
 }
 
-int verify(X509_STORE_CTX* context, void*) {
+int verify(X509_STORE_CTX* context) {
   auto* const connection =
       static_cast<SSL*>(X509_STORE_CTX_get_ex_data(context, SSL_get_ex_data_X509_STORE_CTX_idx()));
   const bool is_server = SSL_is_server(connection) == 0;
@@ -319,12 +319,8 @@ void allow_keys_as_java(SSL_CTX* context) {
   SSL_CTX_set_security_callback(context, permit);
 }
 
-void trust_as_java(SSL_CTX* context) {
-  SSL_CTX_set_cert_verify_callback(context, verify, nullptr);
-}
-
 bool verify_as_java(X509_STORE_CTX* context) {
-  return verify(context, nullptr) == 1;
+  return verify(context) == 1;
 }
 
 void refuse_as_java(SSL_CTX* context) {

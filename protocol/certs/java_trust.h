@@ -22,11 +22,8 @@ namespace paddock::certs {
 // context.
 void allow_keys_as_java(SSL_CTX* context);
 
-// Peers are judged so, on either side of a connection. Requires: the trusted certificates are in the context,
-// not only places to look for them.
-void trust_as_java(SSL_CTX* context);
-
-// The judgment of trust_as_java(), for a caller that sets a verification callback of its own.
+// Judges a peer so, on either side of a connection. Call it from SSL_CTX_set_cert_verify_callback()'s
+// callback. Requires: the trusted certificates are in the context, not only places to look for them.
 bool verify_as_java(X509_STORE_CTX* context);
 
 // Also refuses what OpenSSL accepts and Java does not: a client's key that may not sign, a trusted issuer for

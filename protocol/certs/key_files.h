@@ -21,7 +21,7 @@ struct KeyFile {
   std::string key_location = {};
 };
 
-// Where load_key() looks for a private key that is not in `location`. The file need not exist.
+// Where load_keys() looks for a private key that is not in `location`. The file need not exist.
 std::string separate_key_location(const KeyFile& file);
 
 struct KeyAndChain {
@@ -35,7 +35,6 @@ Result<KeyAndChain> read_key(const std::string& bytes, const std::string& passwo
 Result<Certificates> read_trusted(const std::string& bytes, const std::string& password);
 
 // Faults name the setting and the file, and of a format that is not read how to convert it.
-Result<KeyAndChain> load_key(const KeyFile& file, const std::string& setting);
 Result<Certificates> load_trusted(const KeyFile& file, const std::string& setting);
 
 }  // namespace paddock::certs

@@ -1,6 +1,5 @@
 #include "protocol/certs/pkcs12_store.h"
 
-#include <algorithm>
 #include <array>
 #include <memory>
 #include <string_view>
@@ -150,22 +149,6 @@ Result<Pkcs12Entries> read_pkcs12_entries(const std::string& bytes, const std::s
   ERR_clear_error();
   if (!added) return make_fault("the PKCS12 store cannot be opened: {}", added.fault().message);
   return entries;
-}
-
-Result<Pkcs12Store> open_pkcs12(const std::string& bytes, const std::string& password) {
-  auto entries = read_pkcs12_entries(bytes, password);
-  if (!entries) return entries.fault();
-  Pkcs12Store store;
-  for (auto& entry : entries->certificates) store.certificates.push_back(std::move(entry.certificate));
-  if (entries->keys.empty()) return store;
-  Result<KeyPtr>& key = entries->keys.front();
-  if (!key) return make_fault("the PKCS12 store cannot be opened: {}", key.fault().message);
-  store.key = std::move(*key);
-  std::stable_partition(
-      store.certificates.begin(), store.certificates.end(),
-      [&](const CertificatePtr& each) { return X509_check_private_key(each.get(), store.key.get()) == 1; });
-  ERR_clear_error();
-  return store;
 }
 
 }  // namespace paddock::certs

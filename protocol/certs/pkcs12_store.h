@@ -11,14 +11,6 @@
 
 namespace paddock::certs {
 
-struct Pkcs12Store {
-  KeyPtr key;  // null: there is none
-  Certificates certificates;
-};
-
-// A fault says what is wrong with the bytes, and of an encryption that is not to be had how to convert them.
-Result<Pkcs12Store> open_pkcs12(const std::string& bytes, const std::string& password);
-
 // All keys and certificates of a store, in the file's order.
 struct Pkcs12Entries {
   struct Certificate {
@@ -30,7 +22,8 @@ struct Pkcs12Entries {
   std::vector<Certificate> certificates;
 };
 
-// As in Java, a store needs no MAC. Faults are those of open_pkcs12().
+// As in Java, a store needs no MAC. A fault says what is wrong with the bytes, and how to convert them if
+// their encryption is unavailable.
 Result<Pkcs12Entries> read_pkcs12_entries(const std::string& bytes, const std::string& password);
 
 // Opens an EncryptedPrivateKeyInfo, from a PKCS12 store or a PEM file, with old algorithms too.

@@ -21,10 +21,6 @@ bool skip_record(OpCode type, jute::Reader& reader) {
 
 }  // namespace
 
-std::string_view name_of_extension(OpCode type) {
-  return name_of(type);
-}
-
 std::optional<std::string_view> record_of(OpCode type, std::string_view bytes) {
   jute::Reader reader(bytes);
   if (!skip_record(type, reader)) return std::nullopt;

@@ -54,8 +54,6 @@ constexpr bool is_extension(OpCode type) {
 constexpr bool is_extended_write(OpCode type) {
   return type >= kCheckNotExists && type <= kTryRemove;
 }
-// Requires: is_extension(type).
-std::string_view name_of_extension(OpCode type);
 
 enum class ListFilter : uint8_t { all = 0, not_ephemeral = 1, ephemeral = 2 };
 struct ListRequest {

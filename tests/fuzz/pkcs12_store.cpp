@@ -9,6 +9,6 @@
 using namespace paddock;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  fuzz::note(certs::open_pkcs12(std::string(fuzz::text_of(data, size)), ""));
+  fuzz::note(certs::read_pkcs12_entries(std::string(fuzz::text_of(data, size)), ""));
   return 0;
 }

@@ -218,7 +218,8 @@ TEST_CASE("the nearest places give a contender the same node to wait for as the 
     const auto awaited = [&](const std::vector<std::string>& children) {
       std::vector<Position> line = places(children);
       put_in_order(line);
-      return in_the_way(line, place_of(line, own).value(), seats).value_or("nothing");
+      const auto blockers = blockers_of(line, place_of(line, own).value(), seats);
+      return blockers.empty() ? "nothing" : blockers.back();
     };
     const std::vector<std::string> nearest = nearest_places(names, {own}, seats);
     CHECK(nearest.size() <= 1 + 2 * seats);

@@ -33,7 +33,8 @@ Position made_at(int64_t zxid, const std::string& name) {
 // What has to go before the last of `line` may have its turn.
 std::string before_last(const std::vector<std::string>& children, size_t seats = 1) {
   const auto line = in_line(children);
-  return in_the_way(line, line.size() - 1, seats).value_or("-");
+  const auto blockers = blockers_of(line, line.size() - 1, seats);
+  return blockers.empty() ? "-" : blockers.back();
 }
 
 using Names = std::vector<std::string>;
@@ -90,17 +91,17 @@ TEST_CASE("where the numbers have ended the order is that of creation") {
   put_in_order(line);
   CHECK(names(line) ==
         Names{"a-lock-2147483646", "b-lock-2147483647", "c-lock--2147483648", "d-lock-2147483647"});
-  CHECK(in_the_way(line, 3, 1) == "c-lock--2147483648");
-  CHECK(in_the_way(line, 1, 1) == "a-lock-2147483646");
+  CHECK(blockers_of(line, 3, 1) == Names{"a-lock-2147483646", "b-lock-2147483647", "c-lock--2147483648"});
+  CHECK(blockers_of(line, 1, 1) == Names{"a-lock-2147483646"});
 }
 
 TEST_CASE("where the numbers have ended two nodes of one transaction are not in each other's way") {
   std::vector<Position> line = {made_at(7, "_c_a-lock-2147483647"), made_at(7, "a__lock__2147483647"),
                                 made_at(9, "b__lock__2147483647")};
   put_in_order(line);
-  CHECK_FALSE(in_the_way(line, 0, 1));
-  CHECK_FALSE(in_the_way(line, 1, 1));
-  CHECK(in_the_way(line, 2, 1) == line[1].name);
+  CHECK(blockers_of(line, 0, 1).empty());
+  CHECK(blockers_of(line, 1, 1).empty());
+  CHECK(blockers_of(line, 2, 1) == Names{line[0].name, line[1].name});
 }
 
 TEST_CASE("a candidate's name is in order for latches unless its rank overtakes an older node") {

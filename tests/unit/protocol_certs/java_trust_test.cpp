@@ -77,7 +77,8 @@ Outcome judge(const std::vector<const Signed*>& trusted, const std::vector<const
   const SslContextPtr client(SSL_CTX_new(TLS_method()));
   if (as_java) {
     allow_keys_as_java(server.get());
-    trust_as_java(server.get());
+    const auto verify = [](X509_STORE_CTX* context, void*) { return verify_as_java(context) ? 1 : 0; };
+    SSL_CTX_set_cert_verify_callback(server.get(), verify, nullptr);
   }
   SSL_CTX_use_certificate(server.get(), server_key.certificate.get());
   SSL_CTX_use_PrivateKey(server.get(), server_key.key.get());

@@ -3,7 +3,6 @@
 #include <catch2/catch.hpp>
 
 #include "protocol/certs/java_key_store.h"
-#include "protocol/certs/pkcs12_store.h"
 #include "protocol/certs/store_entries.h"
 #include "tests/support/certs/certificates.h"
 #include "tests/support/files/temporary_directory.h"
@@ -24,6 +23,13 @@ std::string common_name(const X509* certificate) {
 std::string subject_of(const Result<KeyAndChain>& loaded) {
   if (!loaded) return loaded.fault().message;
   return common_name(loaded->certificate.get()) + " issued by " + std::to_string(loaded->chain.size());
+}
+
+Result<KeyAndChain> load_key(const KeyFile& file, const std::string& setting) {
+  auto keys = load_keys(file, setting);
+  if (!keys) return keys.fault();
+  REQUIRE(keys->size() == 1);
+  return std::move(keys->front());
 }
 
 std::string fault_of(const auto& result) {
@@ -105,9 +111,9 @@ TEST_CASE("the chain of a key is no trusted entry") {
     REQUIRE(store->of_keys.size() == 1);
     CHECK(common_name(store->of_keys.front().get()) == "x");
   }
-  const auto opened = open_pkcs12(pkcs12, "pw");
-  REQUIRE(opened);
-  CHECK(X509_check_private_key(opened->certificates.front().get(), opened->key.get()) == 1);
+  const auto key = read_key(pkcs12, "pw");
+  REQUIRE(key);
+  CHECK(X509_check_private_key(key->certificate.get(), key->key.get()) == 1);
 }
 
 TEST_CASE("trusted certificates are read from PEM, PKCS12 and JKS alike") {

@@ -64,7 +64,7 @@ TEST_CASE("the columns of an operation agree with each other and with Keeper's r
     if (row.effect == OpEffect::grows) CHECK(row.kind == OpKind::write);
     if (keeper::is_extension(row.type)) {
       CHECK(row.kind == (keeper::is_extended_write(row.type) ? OpKind::write : OpKind::read));
-      CHECK(keeper::name_of_extension(row.type) == row.name);
+      CHECK(name_of(row.type) == row.name);
     }
     if (row.metric != last_metric) CHECK(metrics.insert(row.metric).second);
     last_metric = row.metric;
