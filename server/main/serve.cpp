@@ -6,10 +6,8 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
-#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -37,6 +35,7 @@
 #include "server/main/memory_trimmer.h"
 #include "server/main/reload.h"
 #include "server/main/revocation_file.h"
+#include "server/main/signals.h"
 #include "server/net/polling_loop.h"
 #include "server/net/threads/mailbox.h"
 #include "server/recovery/accepted_copy.h"
@@ -417,33 +416,18 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   const DirectoryWatch directory_watch(io, data_directories(settings), run.locations,
                                        [&run](const std::string& path) { leave_changed_directory(run, path); });
   if (started && !directory_watch.is_watching()) started = make_fault("cannot start a thread; raise the limit on tasks");
-  // Not before: until here a signal ends the process at once, whatever the start waits for.
-  boost::asio::signal_set signals(io, SIGTERM, SIGINT);
-  record_stop_signals();
-  signals.async_wait([&](const boost::system::error_code& error, int) {
-    if (error) return;
+  Reload reload(io, origin.command_line, origin.config, settings, loop, origin.has_etcd_flags);
+  const auto stop = [&] {
     run.is_stopping = true;
     recovery_watch.close();
     loop.drain();
-    signals.async_wait([&](const boost::system::error_code& again, int) {
-      if (!again) io.stop();
-    });
-  });
-
-  // A terminal that is closed ends what runs at it, as ever.
-  const bool is_at_terminal = at_terminal();
-  Reload reload(io, origin.command_line, origin.config, settings, loop, origin.has_etcd_flags);
-  boost::asio::signal_set hangups(io, SIGHUP);
-  std::function<void()> await_hangup = [&] {
-    hangups.async_wait([&](const boost::system::error_code& error, int) {
-      if (error) return;
-      if (is_at_terminal && !at_terminal()) return loop.drain();
-      run.revocations.look();
-      reload.begin();
-      await_hangup();
-    });
   };
-  await_hangup();
+  const auto reload_files = [&] {
+    run.revocations.look();
+    reload.begin();
+  };
+  // Not before: until here a signal ends the process at once, whatever the start waits for.
+  Signals signals(io, {.stop = stop, .reload = reload_files, .terminal_closed = [&] { loop.drain(); }});
 
   if (started && settings.confined && !std::exchange(origin.is_confined, true))
     started = give_up_what_a_server_does_not_need();
@@ -467,14 +451,7 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   if (log.promises == zab::LogSummary::Promises::kept &&
       (settings.store.ensemble || state.tree().digest() != znode::State(state.options()).tree().digest()))
     origin.acknowledged_in = run.locations;
-  if (starts_again) {
-    // Signals act as during a start. Asio would leave their default actions, which process 1 does not have.
-    signals.clear();
-    hangups.clear();
-    prepare_process();
-    // The loop may have stopped before it delivered the signal.
-    if (const int signal = last_stop_signal(); signal != 0 && !run.is_stopping) std::raise(signal);
-  }
+  if (starts_again) signals.prepare_restart();
   loop.finish();
   if (history) history->stop();  // before the checkpoint, which waits for it
   run.store.reset();             // finishes and flushes what was handed in
