@@ -17,6 +17,8 @@ paddock_headers(server/replica/api front_end.h LINKS protocol/base protocol/memb
 paddock_room(server/logging LINKS protocol/base)
 target_link_libraries(server_logging PRIVATE protocol_config spdlog::spdlog)
 paddock_room(server/zab LINKS protocol/base protocol/jute protocol/membership protocol/quorum protocol/txn server/store/contract)
+math(EXPR release "100 * ${PROJECT_VERSION_MAJOR} + ${PROJECT_VERSION_MINOR}")
+target_compile_definitions(server_zab PRIVATE PADDOCK_RELEASE=${release})
 paddock_headers(server/zab packets.h LINKS protocol/base protocol/quorum)
 paddock_room(server/peer_identity LINKS protocol/base protocol/jute protocol/quorum server/zab/packets)
 paddock_room(server/history LINKS protocol/base protocol/jute protocol/client protocol/txn znode server/store/contract
@@ -28,7 +30,7 @@ paddock_room(server/replica LINKS protocol/jute protocol/quorum server/replica/a
 paddock_room(server/zookeeper LINKS protocol/jute protocol/sasl server/replica/api server/store/space_budget)
 paddock_room(server/etcd LINKS protocol/base protocol/config protocol/etcd protocol/etcd_snapshot znode server/replica/api/front_end
   protocol/reports/memory_levels OpenSSL::Crypto crypt)
-target_link_libraries(server_etcd PRIVATE server_system_overload_queue)
+target_link_libraries(server_etcd PRIVATE protocol_sasl server_system_overload_queue)
 paddock_room(server/store LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   server/etcd_entry/member_layout leveldb::leveldb ZLIB::ZLIB)
 target_link_libraries(server_store PRIVATE protocol_config)

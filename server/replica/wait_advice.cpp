@@ -302,6 +302,14 @@ Sentences sentences_of(const WaitState& state) {
       return explain_copied(state);
     case WaitKind::other_cluster:
       return explain_other_cluster(state);
+    case WaitKind::old_release:
+      text = {clause(wait.servers, "runs ", "run ") + wait.reason,
+              fmt::format("Install Paddock {} on {}", zab::release_name(zab::this_release()), servers)};
+      if (state.reachable.at(state.self).has_leader) break;
+      text.emplace_back(
+          "To avoid downtime instead, give this server the release that follows theirs, and upgrade one "
+          "release at a time: see docs/upgrading.md");
+      break;
     case WaitKind::two_clusters:
       text = {
           fmt::format("this server holds no data, and {} hold different histories (data of different "

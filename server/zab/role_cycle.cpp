@@ -386,7 +386,7 @@ void RoleCycle::address_unverified(ServerId peer, const std::string& expected_ad
   if (!configs_.is_voter(peer)) return;
   state_.peers[peer].unverified_address = expected_address;
   state_.peers[peer].unverified_at = context_.now;
-  if (!may_observe || state_.peer_logs.is_foreign(peer)) return;
+  if (!may_observe || state_.peers.of(peer).is_refused()) return;
   if (learning() && election_.is_unverified() && learning()->leader() != peer)
     learning()->end().set(Reason::left, "another server leads");
   const bool has_own_data = log_.identity.summary().log.promises == LogSummary::Promises::kept &&

@@ -48,7 +48,7 @@ WaitReason EngineStatus::wait_reason() const {
   }
   const bool is_looking = roles_.looking() && !state_.context.is_standalone();
   WaitReason wait = state_.peer_logs.wait_reason();
-  if (!is_looking && wait.kind != Kind::other_cluster) wait = {};
+  if (!is_looking && wait.kind != Kind::other_cluster && wait.kind != Kind::old_release) wait = {};
   if (is_looking && wait.kind == Kind::none) wait = state_.commit_guard.wait_reason(state_.context.now);
   if (is_looking && wait.kind == Kind::none) wait = missing_quorum();
   if (is_looking && wait.kind == Kind::none) wait = differing_files();

@@ -21,6 +21,7 @@ struct WaitReason {
     voters_empty,             // `servers` are empty or copies, and the other reachable ones are no quorum
     copied,                   // this directory is a copy or has one, so `servers` must report first
     other_cluster,            // `servers` have data of a different cluster
+    old_release,              // `servers` run too old a release, which `reason` describes
     two_clusters,             // this server is empty, and `servers` have data of different clusters
     address_rejected,         // `servers` do not find this server at the address `reason`
     link_fails,               // the links to `servers` fail repeatedly, because of `reason`

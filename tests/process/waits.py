@@ -10,6 +10,8 @@ import os
 import re
 import shlex
 import shutil
+import socket
+import struct
 import subprocess
 import sys
 from pathlib import Path
@@ -33,6 +35,7 @@ REASONS = {
     "voters_empty": "no quorum can confirm that this server has every acknowledged write",
     "copied": "the data directory of this server is a copy",
     "other_cluster": "another history (data of a different cluster)",
+    "old_release": "Paddock 0.6 or earlier, and this server needs",
     "two_clusters": "hold different histories",
     "address_rejected": "refuses this server",
     "link_fails": "fails repeatedly",
@@ -53,6 +56,22 @@ def programs():
 
 def shell_environment():
     return os.environ | {"PATH": f"{programs()}:{os.environ['PATH']}"}
+
+
+def connect_or_none(host, port):
+    try:
+        return socket.create_connection((host, port))
+    except ConnectionRefusedError:
+        return None
+
+
+def vote_of_0_6(sender, candidate):
+    """The hello and the notification of an intact server. Its log summary ends where that of Paddock 0.6.0 does."""
+    zxid = 1 << 32 | 1
+    lineage = struct.pack(">bbi", 1, 0, 0)
+    summary = b"PKH1" + struct.pack(">bqiqi", 1, 0, 1, zxid, 1) + lineage + struct.pack(">iib", 0, 0, 1)
+    notification = struct.pack(">iqqqqii", 0, candidate, zxid, 1, 1, 2, 0) + summary
+    return struct.pack(">qi", sender, len(notification)) + notification
 
 
 class WaitCase(HistoryCase):
@@ -484,6 +503,21 @@ class Waits(WaitCase):
         self.reach(other_cluster=(1,))
         self.assertIn("a leader", self.paddock_fails("histories", "continue", "--yes", self.data_of(self.ensemble[1])))
         self.quarantine(1)
+        self.assert_serves()
+
+    def test_old_release_ends_with_an_upgrade_of_that_server(self):
+        self.create()
+        self.fill()
+        self.ensemble.stop()
+        self.ensemble.start(1, wait=False)
+        host, _, port = self.lines[1].split(":")
+        with self.ensemble.wait_for("the election port", lambda: connect_or_none(host, int(port))) as election:
+            election.sendall(vote_of_0_6(sender=3, candidate=1))
+            self.reach(old_release=(1,))
+            self.ensemble[1].wait_logged("event=old_release ")
+            self.assertNotIn("histories", self.health()[1])
+            self.expect_advice(1, rf"Install Paddock [\d.]+ on {SERVERS}", [3])
+        self.ensemble.start(3, wait=False)
         self.assert_serves()
 
     def test_two_clusters_ends_with_a_quarantine_of_one(self):

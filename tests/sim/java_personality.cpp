@@ -5,6 +5,7 @@
 #include "protocol/jute/codec.h"
 #include "server/zab/identity/log_summary.h"
 #include "server/zab/packets.h"
+#include "server/zab/peer_features.h"
 
 namespace paddock::sim {
 
@@ -206,6 +207,20 @@ bool JavaPersonality::incoming(LinkId id, const QuorumPacket& packet) {
     default:
       return true;
   }
+}
+
+Bytes JavaPersonality::for_engine(LinkId id, const QuorumPacket& packet, const Bytes& encoded) {
+  const auto type = static_cast<PacketType>(packet.type);
+  if (type == PacketType::follower_info || type == PacketType::observer_info) {
+    zab::PeerFeatures features;
+    features.read(packet);
+    links_[id].is_paddock = features.is_paddock;
+  }
+  if (type != PacketType::ack_epoch || !links_[id].is_paddock) return encoded;
+  const int32_t current = zab::decode_int(packet.data).value();
+  zab::LogSummary summary;
+  summary.position = {static_cast<uint32_t>(current), Zxid{packet.zxid}};
+  return zab::encode_ack_epoch(summary.position.zxid, current, zab::encode_log_summary(summary));
 }
 
 void JavaPersonality::process_ended() {

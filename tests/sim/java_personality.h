@@ -55,6 +55,8 @@ class JavaPersonality {
   Bytes outgoing_piece(LinkId link, const Bytes& piece);
   // False: it is not listened to.
   bool incoming(LinkId link, const quorum::QuorumPacket& packet);
+  // A Paddock learner sends Java no log summary, and the engine would take it for an old release.
+  Bytes for_engine(LinkId link, const quorum::QuorumPacket& packet, const Bytes& encoded);
   // What a Java leader would have sent by now.
   std::vector<std::pair<LinkId, Bytes>> overdue(const Mind& mind);
 
@@ -72,6 +74,7 @@ class JavaPersonality {
   enum class Stage { before, planned, new_leader, up_to_date };
   struct Link {
     Stage stage = Stage::before;
+    bool is_paddock = false;
     bool follower = false;  // of this leader
     bool hasty = false;     // it is in the broadcast early
     bool drops_diff = false;

@@ -203,7 +203,9 @@ void LearnerPort::arrived(LinkId link, const Bytes& bytes, Instant sent) {
     }
     if (self_.java() != nullptr && !self_.java()->incoming(link, packet)) return;
     world_.observer->packet_received(self_, link, peer_of(link), packet, sent);
-    replica.engine().receive(link, packet, now);
+    if (self_.java() == nullptr) return replica.engine().receive(link, packet, now);
+    const Bytes accepted = self_.java()->for_engine(link, packet, bytes);
+    replica.engine().receive(link, decode(accepted), now);
   });
 }
 

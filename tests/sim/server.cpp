@@ -57,8 +57,10 @@ void hide_identity(zab::Ready& ready) {
     auto* out = std::get_if<zab::PacketOut>(&message);
     if (out == nullptr) continue;
     const auto packet = jute::decoded<quorum::QuorumPacket>(out->packet.view());
-    if (packet->type == static_cast<int32_t>(quorum::PacketType::leader_info))
-      out->packet = zab::encode_leader_info(Zxid{packet->zxid}.epoch());
+    if (packet->type != static_cast<int32_t>(quorum::PacketType::leader_info)) continue;
+    zab::LogSummary anonymous;
+    anonymous.established_epoch = Zxid{packet->zxid}.epoch();
+    out->packet = zab::encode_leader_info(anonymous.established_epoch, zab::encode_log_summary(anonymous));
   }
 }
 

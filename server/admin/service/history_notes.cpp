@@ -28,6 +28,8 @@ void HistoryNotes::look(const zab::Engine& engine, const replica::ReplicaOptions
   const std::string reason = replica::explain_wait(engine, options);
   if (outlook.kind == zab::WaitReason::Kind::lacks_commits)
     return logging::warn("leader_refused", {{"reason", reason}});
+  if (outlook.kind == zab::WaitReason::Kind::old_release)
+    return logging::warn("old_release", {{"reason", reason}});
   const bool apart = outlook.kind == zab::WaitReason::Kind::other_cluster;
   logging::warn(apart ? "another_history" : "awaits_servers", {{"reason", reason}});
 }

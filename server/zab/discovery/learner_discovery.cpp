@@ -18,8 +18,7 @@ void LearnerDiscovery::take_leader_info(ServerId leader, const QuorumPacket& pac
   const store::Epochs& epochs = log_.disk.epochs();
   if (epoch < epochs.accepted || epoch < epochs.current || epoch > kLastEpoch)
     return end_.set(Reason::stale_epoch, std::to_string(epoch));
-  const auto summary =
-      decode_int(packet.data) ? decode_log_summary(packet.data.view().substr(4)) : std::nullopt;
+  const auto summary = summary_in(packet);
   if (summary) {
     peer_logs_.set_own(log_.identity.summary());
     const bool was_older = peer_logs_.is_older(leader);
@@ -30,10 +29,13 @@ void LearnerDiscovery::take_leader_info(ServerId leader, const QuorumPacket& pac
       return end_.set(Reason::data_rejected,
                       "it leads another history (a different cluster) than the one that this server holds");
   }
+  link_.read_features(packet);
+  if (std::string objection = objection_to_release(summary);
+      link_.features().is_paddock && !objection.empty())
+    return end_.set(Reason::data_rejected, std::move(objection));
   if (is_unverified_ && !(summary && are_same_cluster(log_.identity.summary().log, *summary)))
     return end_.set(Reason::data_rejected, "it shares no epoch with this unverified server");
   log_.identity.follow_epoch(epoch, summary);
-  link_.read_features(packet);
   epoch_ = epoch;
   was_accepted_ = epoch == epochs.accepted;
   has_joined_early_ = summary && summary->established_epoch != epoch;

@@ -6,7 +6,7 @@
 // Invariants
 // 1. ACKEPOCH leaves only when the accepted epoch is durable.
 // 2. A recovering server joins as an observer under a second id, and stores no epoch here.
-// 3. A leader of a different cluster gets no promise.
+// 3. A leader of a different cluster, or of too old a release, gets no promise.
 // 4. A promise that the leader may count has the true position. Zxid 0 requests a snapshot, so a server that
 //    needs one rejects the first stream, and requests it when it connects again (rule "true positions").
 // 5. An empty voter makes no promise to a leader that counts empty voters, unless it is declared new.

@@ -40,7 +40,7 @@ Eligibility Election::eligibility(const Ballot& ballot, Instant now) const {
   const Vote& vote = ballot.vote;
   const Peer& candidate = peers_.of(vote.leader);
   return {.is_not_voter = !configs_.is_voter(vote.leader),
-          .is_foreign = candidate.is_foreign,
+          .is_refused = candidate.is_refused(),
           .lacks_commits = commit_guard_.refuses(ballot, now),
           .has_shorter_log = is_too_short(vote),
           .has_no_data = role_ == ElectionRole::supporter && !peer_logs_.has_data(vote.leader),
@@ -250,7 +250,7 @@ void Election::receive(ServerId from, const ReceivedVote& received, Instant now)
   peer.abstains = ballot.vote.zxid == kNoVote;
   peer.heard_at = now;
   peer_logs_.take_vote(from, received);
-  if (peer.is_foreign) return take_foreign(from, ballot, now);
+  if (peer.is_refused()) return take_refused(from, ballot, now);
   // A server that has not voted in this round keeps it, so that the votes of the others count.
   if (is_looking() && must_vote_again(now)) start_round(votes() ? next_round(1) : round_, position_, now);
   if (is_withdrawn_) {
@@ -307,8 +307,8 @@ void Election::count(ServerId from, const Ballot& ballot, Instant now) {
   }
 }
 
-// The sender belongs to a different cluster. This server's response shows it that.
-void Election::take_foreign(ServerId from, const Ballot& ballot, Instant now) {
+// The response shows a sender of a different cluster why it is ignored.
+void Election::take_refused(ServerId from, const Ballot& ballot, Instant now) {
   Peer& peer = peers_[from];
   peer.vote = peer.role = peer.early = std::nullopt;
   if (decided_ && ballot.looking()) notify(from);
@@ -389,7 +389,7 @@ void Election::decide_if_agreed(Instant now) {
   if (!settles_at_) settles_at_ = now.plus_ms(keeps_failing ? kLongSettleMs : kSettleMs);
   const bool expects_votes = std::ranges::any_of(configs_.voters_except(self_), [this](ServerId id) {
     const Peer& peer = peers_.of(id);
-    return !peer.vote && !peer.abstains && !peer.is_down && !peer.is_foreign;
+    return !peer.vote && !peer.abstains && !peer.is_down && !peer.is_refused();
   });
   if ((expects_votes || keeps_failing) && now < *settles_at_) return;
   if (peer_logs_.awaits_confirmation()) return settles_at_.reset();

@@ -26,7 +26,7 @@ namespace paddock::zab {
 struct Eligibility {
   // It may be neither elected nor followed.
   bool is_not_voter = false;
-  bool is_foreign = false;     // it has the data of a different cluster
+  bool is_refused = false;     // it has the data of a different cluster, or too old a release
   bool lacks_commits = false;  // rule "committed stays committed"
   // It gets no vote, but is followed if a quorum of others does.
   bool has_shorter_log = false;  // rule "copied directories"
@@ -35,7 +35,7 @@ struct Eligibility {
   bool is_excluded = false;     // rule "failed candidates are excluded"
   bool is_former_self = false;  // the vote names this server with a log that it no longer has
 
-  bool is_member() const { return !is_not_voter && !is_foreign; }
+  bool is_member() const { return !is_not_voter && !is_refused; }
   bool may_be_followed() const { return is_member() && !lacks_commits; }
   bool may_get_vote() const {
     return may_be_followed() && !has_shorter_log && !has_no_data && !is_down && !is_excluded &&
@@ -129,7 +129,7 @@ class Election {
   bool must_vote_again(Instant now) const;
   void take_vote(ServerId from, const Ballot& ballot, Instant now);
   void count(ServerId from, const Ballot& ballot, Instant now);
-  void take_foreign(ServerId from, const Ballot& ballot, Instant now);
+  void take_refused(ServerId from, const Ballot& ballot, Instant now);
   bool is_deadlocked() const;
   // Results
   std::set<ServerId> agreeing(BallotField field, const Ballot& ballot) const;

@@ -1,6 +1,6 @@
-// What an empty server does beside Apache ZooKeeper and Paddock up to 0.6.0 (rule "older candidates").
+// What an empty server does beside Apache ZooKeeper (rule "older candidates").
 //
-// A candidate of those releases counts only promises under a voter's own id, so its ensemble can neither
+// An Apache candidate counts only promises under a voter's own id, so its ensemble can neither
 // bootstrap nor grow unless empty servers make them. An empty server then guesses from election messages
 // whether it is new. Those can be old, so a wiped server can guess wrongly. Nothing here has an effect if all
 // voters count empty ones, or decides whether such a candidate gets a promise.

@@ -346,7 +346,7 @@ Support PeerLogs::support_of(const std::set<ServerId>& electors, ServerId candid
   support.empty.merge(reporters([this](ServerId id, const LogSummary& log) {
     const Peer& peer = peers_.of(id);
     return log.state != State::intact && log.promises == LogSummary::Promises::lost && peer.abstains &&
-           peer.is_current && !peer.is_foreign;
+           peer.is_current && !peer.is_refused();
   }));
   // The other voters of a bootstrap join a candidate that a quorum follows.
   if (!log_of(candidate) || !log_of(candidate)->is_unused() || !configs_.is_quorum(electors)) return support;
@@ -357,10 +357,20 @@ Support PeerLogs::support_of(const std::set<ServerId>& electors, ServerId candid
   return support;
 }
 
-WaitReason PeerLogs::wait_reason() const {
+// A server with too old a release that has stopped is only a missing voter.
+WaitReason PeerLogs::wait_reason_for_refused() const {
   const auto foreign = peers_.select(
       [this](ServerId id, const Peer& peer) { return peer.is_foreign && configs_.is_voter(id); });
   if (!foreign.empty()) return {Kind::other_cluster, foreign};
+  const auto old = peers_.select([this](ServerId id, const Peer& peer) {
+    return peer.has_old_release() && peer.is_current && configs_.is_voter(id);
+  });
+  if (old.empty()) return {};
+  return {Kind::old_release, old, describe_old_release(peers_.of(*old.begin()).log->release)};
+}
+
+WaitReason PeerLogs::wait_reason() const {
+  if (WaitReason refused = wait_reason_for_refused(); refused.kind != Kind::none) return refused;
   for (const auto& [id, peer] : peers_) {
     if (peer.rejected_address) return {Kind::address_rejected, {id}, *peer.rejected_address};
   }

@@ -16,12 +16,13 @@
 //    others must report again: a leader may still have counted the promises of the copy's original.
 // 5. The original may have promised an epoch to a server that the copy does not know as a voter. The copy
 //    therefore treats the highest accepted epoch in those reports as its own promise.
-// 6. No server votes for, follows or counts a server of a different cluster (rule "one lineage").
+// 6. No server votes for, follows or counts a server of a different cluster (rule "one lineage"), or of too
+//    old a release (rule "neighboring releases").
 // 7. An empty server that has heard of a voter with data never bootstraps, and neither does one to which it
 //    reports that. Only the former remembers it, so that servers can be wiped one at a time (rule "first
 //    history"). The host stores it, and returns it in store::Recovered.
-// 8. Under Apache ZooKeeper, or Paddock up to 0.6.0, an empty server must guess from the reports whether it
-//    is new. older_candidates.cpp has these exceptions to rules 1 and 2.
+// 8. Under Apache ZooKeeper, an empty server must guess from the reports whether it is new.
+//    older_candidates.cpp has these exceptions to rules 1 and 2.
 #pragma once
 
 #include <functional>
@@ -94,7 +95,8 @@ class PeerLogs {
   std::optional<ServerId> owner_of(ServerId server) const;
   // The Paddock voters whose only reports may be repetitions.
   std::set<ServerId> unconfirmed_voters() const;
-  // Rule 8: whether a server has such a release, and whether the election must wait for unconfirmed_voters().
+  // Rule 8: whether a server is Apache ZooKeeper, and whether the election must wait for
+  // unconfirmed_voters().
   bool is_older(ServerId server) const;
   bool awaits_confirmation() const;
   // If this server would bootstrap alone: the voters that have not reported an empty directory.
@@ -123,6 +125,7 @@ class PeerLogs {
   bool is_or_has_copy() const;
   std::set<ServerId> awaited_by_copy() const;
   bool are_of_different_clusters(const std::set<ServerId>& servers) const;
+  WaitReason wait_reason_for_refused() const;
   WaitReason wait_reason_with_data() const;
   // Rule 8
   bool predates_config(const LogSummary& log) const;

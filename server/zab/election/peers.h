@@ -52,6 +52,9 @@ struct Peer {
   bool may_be_old = false;  // `log` is not enough for a copied directory: until the next report
   bool was_recent = false;  // it has ever sent one that is enough
   std::optional<std::string> rejected_address;  // until it is heard, or a role of this server ends
+  // Rule "neighboring releases". The data of such a server still counts, unlike that of a foreign one.
+  bool has_old_release() const { return log && is_too_old(log->release); }
+  bool is_refused() const { return is_foreign || has_old_release(); }
 
   // --- Its commits (CommitGuard). Both expire when this server serves.
   struct CommitReport {

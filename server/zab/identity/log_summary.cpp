@@ -1,5 +1,7 @@
 #include "server/zab/identity/log_summary.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "protocol/jute/reader.h"
@@ -166,6 +168,7 @@ std::string encode_log_summary(const LogSummary& log) {
   writer.write_byte(static_cast<uint8_t>((log.counts_empty_voters ? kCountsEmptyVoters : 0) |
                                          (log.is_declared_new ? kIsDeclaredNew : 0)));
   write_previous_voters(writer, log.lineage.previous);
+  writer.write_int(log.release);
   return bytes;
 }
 
@@ -173,6 +176,7 @@ std::optional<LogSummary> decode_log_summary(std::string_view bytes) {
   jute::Reader reader(bytes);
   if (reader.read_int() != kMagic) return std::nullopt;
   LogSummary log;
+  log.release = kRelease06OrEarlier;
   const uint8_t state = reader.read_byte();
   log.state = static_cast<LogSummary::State>(state);
   log.committed = Zxid{reader.read_long()};
@@ -190,7 +194,21 @@ std::optional<LogSummary> decode_log_summary(std::string_view bytes) {
   log.lineage.previous = read_previous_voters(reader);
   log.counts_empty_voters = reader.ok() && (flags & kCountsEmptyVoters) != 0;
   log.is_declared_new = reader.ok() && (flags & kIsDeclaredNew) != 0;
+  if (log.counts_empty_voters) log.release = kRelease07Or08;
+  if (const int32_t release = reader.read_int(); reader.ok()) log.release = release;
   return log;
+}
+
+std::optional<LogSummary> summary_in(const quorum::QuorumPacket& packet) {
+  const std::string_view data = packet.data.view();
+  return decode_log_summary(data.substr(std::min(data.size(), sizeof(int32_t))));
+}
+
+std::string objection_to_release(const std::optional<LogSummary>& log) {
+  const int32_t release = log ? log->release : kRelease06OrEarlier;
+  if (!is_too_old(release)) return "";
+  return fmt::format("it runs {}; install Paddock {} there", describe_old_release(release),
+                     release_name(this_release()));
 }
 
 }  // namespace paddock::zab

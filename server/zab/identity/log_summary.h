@@ -7,7 +7,9 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/quorum/records.h"
 #include "server/zab/identity/lineage.h"
+#include "server/zab/identity/release.h"
 
 namespace paddock::zab {
 
@@ -25,7 +27,7 @@ struct LogSummary {
     damaged,  // an unknown part of the data is lost
   };
   enum class Promises : uint8_t {
-    unreported,  // by Apache ZooKeeper, and by Paddock up to 0.3.0
+    unreported,  // by Apache ZooKeeper
     kept,        // the data is intact and no copy, so it includes all that the server has acknowledged
     lost,        // the directory is empty, damaged or a copy
   };
@@ -40,9 +42,10 @@ struct LogSummary {
   uint32_t accepted_epoch = 0;  // 0: it equals the current epoch, or the sender does not report it
   Promises promises = Promises::unreported;
   bool has_seen_data = false;  // the sender has no data, but knows of some
-  // The sender follows the rule "empty voters make no promise". False for Apache ZooKeeper, and up to 0.6.0.
+  // The sender follows the rule "empty voters make no promise". False for Apache ZooKeeper.
   bool counts_empty_voters = false;
-  bool is_declared_new = false;  // it is empty, and promises because of the operator's word
+  bool is_declared_new = false;      // it is empty, and promises because of the operator's word
+  int32_t release = this_release();  // also in a summary that is inferred for Apache ZooKeeper
 
   // A server that may take part in a bootstrap.
   bool is_blank() const { return state == State::empty && !has_seen_data; }
@@ -64,5 +67,9 @@ bool is_superseded(const LogSummary& log, const LogSummary& forced);
 std::string encode_log_summary(const LogSummary& log);
 // Returns nullopt for malformed input.
 std::optional<LogSummary> decode_log_summary(std::string_view bytes);
+// The summary of a LEADERINFO or ACKEPOCH.
+std::optional<LogSummary> summary_in(const quorum::QuorumPacket& packet);
+// Why this server refuses a Paddock peer that has sent `log` in discovery. Empty: it does not.
+std::string objection_to_release(const std::optional<LogSummary>& log);
 
 }  // namespace paddock::zab

@@ -78,6 +78,12 @@ bool Leading::take_learner_info(Progress& learner, const QuorumPacket& packet) {
 bool Leading::take_ack_epoch(Progress& learner, const QuorumPacket& packet) {
   const auto current_epoch = decode_int(packet.data);
   if (learner.stage() != Progress::Stage::invited || !current_epoch) return false;
+  const auto summary = summary_in(packet);
+  if (std::string objection = objection_to_release(summary);
+      learner.features().is_paddock && !objection.empty()) {
+    close(learner, std::move(objection));
+    return true;
+  }
   learner.promise(Zxid{packet.zxid});
   // A Paddock learner compares the lineages itself.
   const bool has_unknown_data = !learner.features().is_paddock && learner.position() > Zxid{};
@@ -85,7 +91,6 @@ bool Leading::take_ack_epoch(Progress& learner, const QuorumPacket& packet) {
     close(learner, "it holds data from before this server began a new cluster alone");
     return true;
   }
-  const auto summary = decode_log_summary(packet.data.view().substr(sizeof(int32_t)));
   // An empty observer takes any leader's data without proof, and would then count as a previous voter.
   if (configs_.is_former_voter(learner.server()) && summary && summary->state != LogSummary::State::intact)
     deferred_.insert(learner.link());

@@ -50,7 +50,7 @@ bool ObserverMaster::accept(Progress& observer, const QuorumPacket& packet) {
     case PacketType::observer_info:
       return take_observer_info(observer, packet);
     case PacketType::ack_epoch:
-      return take_ack_epoch(observer, zxid);
+      return take_ack_epoch(observer, packet);
     case PacketType::ack:
       if (observer.stage() == Progress::Stage::sync_sent && zxid == Zxid::of(epoch_, 0)) {
         observer.acknowledge_sync();
@@ -80,8 +80,14 @@ bool ObserverMaster::take_observer_info(Progress& observer, const QuorumPacket& 
   return true;
 }
 
-bool ObserverMaster::take_ack_epoch(Progress& observer, Zxid position) {
+bool ObserverMaster::take_ack_epoch(Progress& observer, const QuorumPacket& packet) {
+  const Zxid position{packet.zxid};
   if (observer.stage() != Progress::Stage::invited || position.epoch() > epoch_) return false;
+  if (std::string objection = objection_to_release(summary_in(packet));
+      observer.features().is_paddock && !objection.empty()) {
+    learners_.close(observer, std::move(objection));
+    return true;
+  }
   observer.promise(position);
   synchronize_waiting();
   return true;

@@ -53,7 +53,7 @@ class ObserverMaster {
  private:
   [[nodiscard]] bool accept(Progress& observer, const QuorumPacket& packet);
   [[nodiscard]] bool take_observer_info(Progress& observer, const QuorumPacket& packet);
-  [[nodiscard]] bool take_ack_epoch(Progress& observer, Zxid position);
+  [[nodiscard]] bool take_ack_epoch(Progress& observer, const QuorumPacket& packet);
   void synchronize_waiting();
 
   const Context& context_;

@@ -26,8 +26,8 @@
 // Puppets: servers that say what the scenario says
 //   puppet 2 3, vote 3>1 leads 3 1:5 of 1 round 4, dial 1>3, say 3>1 TRUNC 1:1, image 3>1 1:1=a [broken],
 //   hang up 3>1, confirm 3>1 1:4          `confirm` commits the last REQUEST of 1, and sends its INFORM
-//   say 1>3 FOLLOWERINFO 1:0 1 paddock    as Paddock 0.3.0; so is a vote that ends with: log 1:2 of 1
-//   accepted 2
+//   say 1>3 FOLLOWERINFO 1:0 1 paddock    as Paddock; so is a vote that ends with: log 1:2 of 1
+//   accepted 2. An ACKEPOCH that ends with `paddock` reports an empty server.
 #pragma once
 
 #include <string>

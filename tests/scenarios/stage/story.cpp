@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "protocol/jute/codec.h"
+#include "server/zab/identity/log_summary.h"
 
 namespace paddock::scenarios {
 namespace {
@@ -165,6 +166,7 @@ Result<quorum::QuorumPacket> parse_packet(const std::vector<std::string>& words,
       break;
     case PacketType::ack_epoch:
       storage = int_bytes(words.size() > 2 ? std::stoi(words[2]) : -1);
+      if (words.back() == "paddock") storage += zab::encode_log_summary({zab::LogSummary::State::empty, {}, {}});
       break;
     case PacketType::proposal:
     case PacketType::inform:

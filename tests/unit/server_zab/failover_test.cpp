@@ -22,8 +22,7 @@ struct Follower : LoneEngine {
     start();
     elect(members);
     up(link());
-    say(link(), PacketType::leader_info, Zxid::of(kEpoch, 0),
-        quorum::Buffer(std::string_view("\0\1\0\2", 4)));
+    say(link(), PacketType::leader_info, Zxid::of(kEpoch, 0), leader_info_data(quorum::kProtocolBacked));
     persist();
     say(link(), PacketType::diff, Zxid::of(kEpoch - 1, 1));
     say(link(), PacketType::new_leader, Zxid::of(kEpoch, 0));
@@ -70,7 +69,7 @@ struct BackedLeader : LoneEngine {
     up(link(server));
     say(link(server), type, Zxid::of(kEpoch - 1, 0), jute::encoded(quorum::LearnerInfo{server, version, 0}));
     persist();
-    say(link(server), PacketType::ack_epoch, {}, std::string_view("\0\0\0\0", 4));
+    say(link(server), PacketType::ack_epoch, {}, ack_epoch_data(0, {}));
     persist();
     say(link(server), PacketType::ack, Zxid::of(kEpoch, 0));
   }
@@ -152,7 +151,7 @@ TEST_CASE("a new leader does not pass on the quorum confirmation of its previous
   }
   server.persist();
   for (const int64_t id : {2, 3})
-    server.say(link(id), PacketType::ack_epoch, o(1), std::string_view("\0\0\0\2", 4));
+    server.say(link(id), PacketType::ack_epoch, o(1), id == 2 ? jute::encoded(2) : ack_epoch_data(2, o(1)));
   server.persist();
   server.say(link(3), PacketType::ack, Zxid::of(kEpoch + 1, 0));
   server.pass(100);

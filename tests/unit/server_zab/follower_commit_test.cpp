@@ -18,7 +18,9 @@ struct AnnouncingLeader : LoneEngine {
     say(on, server.value <= kRecoveringIds ? PacketType::observer_info : PacketType::follower_info, o(0),
         jute::encoded(quorum::LearnerInfo{server.value, protocol, 0}));
   }
-  void report(LinkId on, Zxid position) { say(on, PacketType::ack_epoch, position, jute::encoded(2)); }
+  void report(LinkId on, Zxid position) {
+    say(on, PacketType::ack_epoch, position, ack_epoch_data(2, position));
+  }
   void acknowledge_epoch(LinkId on, int32_t flags = quorum::kHasFollowerCommit) {
     say(on, PacketType::ack, e(0), jute::encoded(flags));
   }
@@ -58,7 +60,7 @@ struct CommittingFollower : LoneEngine {
     start();
     elect(3);
     up(link());
-    hear(PacketType::leader_info, e(0), jute::encoded(quorum::kProtocolBacked));
+    hear(PacketType::leader_info, e(0), leader_info_data(quorum::kProtocolBacked));
     persist();
     hear(PacketType::diff, o(1));
     hear(PacketType::new_leader, e(0));

@@ -494,7 +494,9 @@ TEST_CASE("a learner waits for its image as long as the leader's disk makes prog
   has_quorum ? leader.serve() : leader.lead();
   is_paddock ? leader.introduce_ours(link, 1) : leader.info(link, 1, 2);
   leader.persist();
-  leader.promise(link, Zxid::of(1, 5), has_quorum ? -1 : 1);
+  const int32_t current = has_quorum ? -1 : 1;
+  leader.say(link, PacketType::ack_epoch, Zxid::of(1, 5),
+             is_paddock ? ack_epoch_data(current, Zxid::of(1, 5)) : jute::encoded(current));
   leader.persist();
   if (!leader.history_reads().empty()) {
     leader->history_fetched({leader.history_reads().back().id, false, false, {}}, leader.now());

@@ -39,7 +39,7 @@ struct Learner : LoneEngine {
   }
   void join_ours() {
     connect();
-    say(PacketType::leader_info, e(0), quorum::Buffer(std::string_view("\0\1\0\1", 4)));
+    say(PacketType::leader_info, e(0), leader_info_data(quorum::kProtocolPaddock));
     persist();
     synchronize();
   }
@@ -217,7 +217,8 @@ TEST_CASE("a learner whose disk is slowly storing the stream keeps its link, and
   const bool is_paddock = GENERATE(true, false);
   Learner learner;
   learner.connect();
-  learner.say(PacketType::leader_info, e(0), std::string_view(is_paddock ? "\0\1\0\1" : "\0\1\0\0", 4));
+  learner.say(PacketType::leader_info, e(0),
+              is_paddock ? leader_info_data(quorum::kProtocolPaddock) : jute::encoded(quorum::kProtocolJava));
   learner.persist();
   learner.say(PacketType::snap, e(5));
   learner.say_piece(learner.link(), "one", false);
@@ -320,7 +321,7 @@ TEST_CASE("in broadcast each PROPOSAL is acknowledged when it is durable") {
   CHECK(learner.sent(learner.link()) == " ACK3.2");
 }
 
-TEST_CASE("a learner leaves a leader of release 0.3.0 that begins its next epoch on the same link") {
+TEST_CASE("a learner leaves a leader that begins its next epoch on the same link") {
   Learner learner;
   learner.join_ours();
   learner.say(PacketType::leader_info, Zxid::of(4, 0), quorum::Buffer(std::string_view("\0\1\0\1", 4)));

@@ -165,6 +165,7 @@ TEST_CASE("the previous voters follow all that an older release reads of a store
 TEST_CASE("the shorter log summaries of earlier releases are read without the later fields") {
   LogSummary log = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}});
   log.pending_config = "server.1=a:1:2:participant\nversion=200000006";
+  log.release = 203;
   log.accepted_epoch = 3;
   log.promises = LogSummary::Promises::kept;
   log.has_seen_data = log.counts_empty_voters = log.is_declared_new = true;
@@ -177,7 +178,10 @@ TEST_CASE("the shorter log summaries of earlier releases are read without the la
       CHECK(decode_log_summary(bytes) == log);
     }
   };
-  log.counts_empty_voters = log.is_declared_new = false;  // 0.6.0
+  log.release = kRelease07Or08;
+  remove_last_field(4);
+  log.release = kRelease06OrEarlier;
+  log.counts_empty_voters = log.is_declared_new = false;
   log.lineage.previous = {};
   remove_last_field(1 + 8 + 13 + 24);
   log.has_seen_data = false;

@@ -35,6 +35,19 @@ const std::map<PacketType, std::string> kNames = {
 
 }  // namespace
 
+std::string leader_info_data(int32_t protocol, int32_t release) {
+  LogSummary log;
+  log.release = release;
+  return jute::encoded(protocol) + encode_log_summary(log);
+}
+
+std::string ack_epoch_data(int32_t current_epoch, Zxid position, int32_t release) {
+  LogSummary log;
+  log.position = {static_cast<uint32_t>(current_epoch), position};
+  log.release = release;
+  return jute::encoded(current_epoch) + encode_log_summary(log);
+}
+
 LoneEngine::LoneEngine(int64_t self, int64_t members) {
   options.self = ServerId{self};
   options.tick_ms = 100;

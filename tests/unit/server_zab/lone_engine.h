@@ -26,6 +26,10 @@ constexpr Zxid e(uint32_t counter) {
 
 inline constexpr LinkId kFirstLearner{uint64_t{1} << 63};
 
+// The data of a Paddock leader's LEADERINFO, and of a Paddock learner's ACKEPOCH.
+std::string leader_info_data(int32_t protocol, int32_t release = this_release());
+std::string ack_epoch_data(int32_t current_epoch, Zxid position, int32_t release = this_release());
+
 class LoneEngine {
  public:
   // Server `self` of `members` voters.

@@ -16,7 +16,7 @@ LinkId follow_paddock_leader(LoneEngine& follower) {
   follower.elect(3);
   const LinkId link = follower.dialled().value_or(ConnectToLeader{}).link;
   follower.up(link);
-  follower.say(link, quorum::PacketType::leader_info, e(0), quorum::Buffer(std::string_view("\0\1\0\1", 4)));
+  follower.say(link, quorum::PacketType::leader_info, e(0), leader_info_data(quorum::kProtocolPaddock));
   follower.persist();
   follower.say(link, quorum::PacketType::diff, o(2));
   follower.say(link, quorum::PacketType::new_leader, e(0));
