@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <array>
 #include <limits>
 
 #include "client/connection/openssl_exit.h"
@@ -81,16 +80,10 @@ client::ClientOptions client_options(const ConnectOptions& given, const TlsHint&
   return options;
 }
 
-std::string host_and_pid() {
-  std::array<char, 256> host{};
-  ::gethostname(host.data(), host.size() - 1);
-  return fmt::format("{}:{}", host.data(), ::getpid());
-}
-
 }  // namespace
 
 Backend::Backend(std::string_view servers, const ConnectOptions& options)
-    : id_(options.id.empty() ? host_and_pid() : options.id),
+    : id_(options.id.empty() ? recipes::host_and_pid() : options.id),
       chroot_(option_value(client::parse_connect_string(servers)).chroot),
       layout_(options.layout),
       has_private_nodes_(options.private_nodes),

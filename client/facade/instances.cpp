@@ -23,7 +23,7 @@ class InstanceKeeper : public std::enable_shared_from_this<InstanceKeeper> {
  public:
   InstanceKeeper(Backend& backend, const std::string& service, recipes::ServiceInstance instance)
       : backend_(backend),
-        node_(recipes::child_path(service, instance.id)),
+        node_(child_path(service, instance.id)),
         instance_(std::move(instance)),
         recipe_(backend.zk().client(), std::string(parent_path(service)), instance_, {}, nullptr,
                 recipes::NodeOwner::last_registration) {
@@ -132,7 +132,7 @@ Expected<std::vector<InstanceInfo>> read_instances(const Call& call) {
     const bool is_denied = listed.err == ErrorCode::no_auth && directory == call.path();
     if (is_denied || (!listed && !is_absent(listed.err))) return call.error(listed.err);
     if (spellings.value.owner.hides(directory)) continue;
-    for (const std::string& name : listed.value.names) nodes.push_back(recipes::child_path(directory, name));
+    for (const std::string& name : listed.value.names) nodes.push_back(child_path(directory, name));
   }
   const auto read = call.read([&] {
     return call.zk().run([&] { return client::get_each(call.zk().client(), nodes, call.limits()); });
@@ -153,8 +153,7 @@ Expected<std::vector<InstanceInfo>> read_instances(const Call& call) {
 class RegisteredInstance {
  public:
   RegisteredInstance(const Call& call, const recipes::ServiceInstance& instance)
-      : node_(recipes::child_path(call.path(), instance.id)),
-        presence_(call, "register_instance", call.path(), [&] {
+      : node_(child_path(call.path(), instance.id)), presence_(call, "register_instance", call.path(), [&] {
           const auto keeper = std::make_shared<InstanceKeeper>(*call.backend(), call.path(), instance);
           keeper_ = keeper.get();
           return Presence::Keeper{keeper, keeper->cleaned_up()};

@@ -10,6 +10,7 @@
 #include "client/recipes/election.h"
 #include "client/recipes/read_write_lock.h"
 #include "client/recipes/semaphore.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::facade {
 namespace {
@@ -43,7 +44,7 @@ struct Obstacles {
 std::vector<std::string> directories_of(const Call& call, const LockKind& kind) {
   const std::string& path = call.path();
   if (kind.claim != Claim::lease) return {path};
-  return {path, path + "-__lock__", recipes::child_path(path, "locks"), recipes::child_path(path, "leases")};
+  return {path, path + "-__lock__", child_path(path, "locks"), child_path(path, "leases")};
 }
 
 // A recipe object for each attempt, because an object releases the lost handles of its earlier callers.

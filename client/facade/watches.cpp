@@ -13,6 +13,7 @@
 #include "client/facade/presence.h"
 #include "client/recipes/election.h"
 #include "client/recipes/watch.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::facade {
 namespace {
@@ -325,7 +326,7 @@ Expected<std::shared_ptr<void>> join_group(const Call& call, const std::string& 
   if (layout == recipes::GroupLayout::curator && (name.empty() || name.find('/') != std::string::npos)) {
     return call.error(Errc::bad_arguments, "in Curator's layout, a member is the name of a node");
   }
-  const std::string node = recipes::child_path(call.path(), name);
+  const std::string node = child_path(call.path(), name);
   recipes::Member* member = nullptr;  // owned by `membership`
   const auto membership = make_process_local<Presence>(call, "join", call.path(), [&] {
     if (call.backend()->kept_nodes().contains(node) && layout == recipes::GroupLayout::curator)
@@ -342,7 +343,7 @@ Expected<std::shared_ptr<void>> join_group(const Call& call, const std::string& 
   const ErrorCode err = call.zk().run([&] { return member->until_present(call.limits()); }).err;
   if (err != ErrorCode::ok) return call.creation_error(err);
   membership->confirm();
-  call.zk().call([&] { call.backend()->check_directory_of(recipes::child_path(call.path(), "member")); });
+  call.zk().call([&] { call.backend()->check_directory_of(child_path(call.path(), "member")); });
   return std::shared_ptr<void>(membership);
 }
 
