@@ -29,8 +29,7 @@ std::string tagged_frame(std::string_view tag, std::string_view text) {
 }  // namespace
 
 std::string claim_suffix(const MemberClaim& claim) {
-  return fmt::format("{}{}/{}{}", kClaimTag, claim.instance, claim.config_version,
-                     claim.knows_all_refusals ? "/1" : "");
+  return fmt::format("{}{}/{}/1", kClaimTag, claim.instance, claim.config_version);
 }
 
 std::optional<MemberClaim> claim_in(std::string_view hello_address) {
@@ -42,7 +41,7 @@ std::optional<MemberClaim> claim_in(std::string_view hello_address) {
   const auto instance = parse_number(fields[0]);
   const auto version = parse_number(fields[1]);
   if (!instance || !version) return std::nullopt;
-  return MemberClaim{*instance, *version, fields.size() > 2 && fields[2] == "1"};
+  return MemberClaim{*instance, *version};
 }
 
 std::string encode_identity(int64_t instance) {

@@ -1,12 +1,12 @@
 // The messages with which a Paddock server verifies that a caller on its election port is the process that
 // listens at that member's configured address (rule "one machine per vote"). Pure.
 //
-//   claim     a hello whose address ends in "|paddock/INSTANCE/VERSION", after 0.3.0 followed by "/1"
+//   claim     a hello whose address ends in "|paddock/INSTANCE/VERSION/1"
 //   probe     a hello whose address is "paddock/probe"
 //   identity  the frame that answers a probe: "PKID" INSTANCE
 //   refusal   the frame that answers a false claim: "PKNO" ADDRESS
 //
-// A caller whose claim ends in "/1" can get three more frames of that form:
+// Three more frames have the form of a refusal. Release 0.8 sends them only if the claim has its "/1".
 //
 //   "PKND"  a refusal by a server that has data
 //   "PKWT"  the caller is not verified yet; a refusal or the admission follows
@@ -17,7 +17,7 @@
 //   query      a hello whose address is "paddock/members"
 //   directory  the frame that answers a query: "PKMD" TEXT (protocol/membership/member_directory.h)
 //
-// Paddock 0.1.0 ignores the suffix of a claim. Apache ZooKeeper does not understand it.
+// Apache ZooKeeper does not understand the suffix of a claim.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,6 @@ namespace paddock::quorum {
 struct MemberClaim {
   int64_t instance = 0;        // a random number that identifies the process; not a secret
   int64_t config_version = 0;  // of the caller's committed configuration
-  bool knows_all_refusals = false;
   friend bool operator==(const MemberClaim&, const MemberClaim&) = default;
 };
 

@@ -29,12 +29,11 @@ std::string encode_condition(const Condition& condition) {
   writer.write_long(condition.found_at.value);
   writer.write_long(condition.checked_at.value);
   writer.write_long(condition.full_disk ? condition.full_disk->value : -1);
-  if (const auto& comparison = condition.comparison) {
-    writer.write_bool(comparison->is_wanted);
-    writer.write_long(comparison->requested.value_or(Zxid{-1}).value);
-    write_tree_digest(writer, comparison->own);
-    write_tree_digest(writer, comparison->agreed);
-  }
+  const Comparison& comparison = condition.comparison;
+  writer.write_bool(comparison.is_wanted);
+  writer.write_long(comparison.requested.value_or(Zxid{-1}).value);
+  write_tree_digest(writer, comparison.own);
+  write_tree_digest(writer, comparison.agreed);
   return bytes;
 }
 
@@ -48,14 +47,13 @@ std::optional<Condition> decode_condition(std::string_view bytes) {
   condition.found_at = Zxid{reader.read_long()};
   condition.checked_at = Zxid{reader.read_long()};
   if (const int64_t server = reader.read_long(); server >= 0) condition.full_disk = ServerId{server};
-  if (reader.ok() && !reader.at_end()) {
-    Comparison& comparison = condition.comparison.emplace();
-    comparison.is_wanted = reader.read_bool();
-    if (const int64_t zxid = reader.read_long(); zxid >= 0) comparison.requested = Zxid{zxid};
-    comparison.own = read_tree_digest(reader);
-    comparison.agreed = read_tree_digest(reader);
-  }
-  if (!reader.ok() || condition.tree > TreeCondition::corrupt) return std::nullopt;
+  Comparison& comparison = condition.comparison;
+  comparison.is_wanted = reader.read_bool();
+  if (const int64_t zxid = reader.read_long(); zxid >= 0) comparison.requested = Zxid{zxid};
+  comparison.own = read_tree_digest(reader);
+  comparison.agreed = read_tree_digest(reader);
+  const bool is_known = condition.tree == TreeCondition::sound || condition.tree == TreeCondition::corrupt;
+  if (!reader.ok() || !is_known) return std::nullopt;
   return condition;
 }
 

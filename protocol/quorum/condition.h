@@ -11,8 +11,7 @@
 
 namespace paddock::quorum {
 
-// From the best to the worst. `diverged` is only exchanged with release 0.2.0, which has no Comparison.
-enum class TreeCondition : uint8_t { sound = 0, diverged = 1, corrupt = 2 };
+enum class TreeCondition : uint8_t { sound = 0, corrupt = 2 };
 
 struct TreeDigest {
   Zxid zxid;
@@ -37,7 +36,7 @@ struct Condition {
   Zxid found_at;                      // the sender's zxid when it found the tree wrong
   Zxid checked_at{-1};                // its zxid at the start of the last check that found its memory intact
   std::optional<ServerId> full_disk;  // it refuses writes that add data because of that server's disk
-  std::optional<Comparison> comparison;  // nothing: the sender is release 0.2.0
+  Comparison comparison;
 
   bool is_healthy() const { return tree == TreeCondition::sound && !is_disk_low && !full_disk; }
   friend bool operator==(const Condition&, const Condition&) = default;

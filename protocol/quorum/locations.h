@@ -2,8 +2,7 @@
 //
 //   ID/INSTANCE/ADDRESS[/DIRECTORY],... LENGTH "PKAD"
 //
-// They are read from the end, so the log summary before them can grow. Apache ZooKeeper and Paddock 0.3.0
-// ignore them. Paddock 0.4.0 neither sends nor reads DIRECTORY.
+// They are read from the end, so the log summary before them can grow. Apache ZooKeeper ignores them.
 #pragma once
 
 #include <cstddef>

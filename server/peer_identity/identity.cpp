@@ -46,7 +46,7 @@ std::string PeerIdentity::hello() const {
   if (!own_.empty() && own_.front().shared_port != 0)
     address += quorum::shared_port_suffix(own_.front().shared_port);
   if (context_.options.verifies_addresses)
-    address += quorum::claim_suffix({instance(), context_.config_version, true});
+    address += quorum::claim_suffix({instance(), context_.config_version});
   return quorum::encode_hello({context_.options.self, address});
 }
 
@@ -142,7 +142,7 @@ bool PeerIdentity::take_notification(ServerId from, quorum::Notification& messag
   if (!locator_.note_process(*claim)) return false;
   if (!context_.local.is_of_this_cluster(message)) return true;
   locator_.take_claim(*claim);
-  take_grants(locations, message);
+  take_grants(locations);
   return true;
 }
 
@@ -154,15 +154,12 @@ void PeerIdentity::take_request(ServerId from, quorum::Notification message, con
   if (!claim || !context_.local.is_of_this_cluster(message)) return;
   locator_.take_claim(*claim);
   locator_.explain_wait(*claim);
-  take_grants(locations, message);
+  take_grants(locations);
 }
 
-void PeerIdentity::take_grants(const std::vector<quorum::Location>& locations,
-                               const quorum::Notification& message) {
+void PeerIdentity::take_grants(const std::vector<quorum::Location>& locations) {
   const quorum::Location& sender = locations.front();
   if (!context_.members.contains(sender.server)) return;
-  // A server of release 0.4.0 also reports addresses that no leader has granted.
-  if (sender.directory == 0 && message.state != quorum::PeerState::leading) return;
   for (const quorum::Location& location : locations) {
     if (location.server != sender.server) locator_.take_grant(location);
   }

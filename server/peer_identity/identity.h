@@ -27,9 +27,6 @@
 //
 //   Apache ZooKeeper        admitted                     gets no grant           cannot join
 //
-//   a leader of 0.4.0 or    its grants are ignored       its grants are used     its grants are ignored
-//   0.5.0
-//
 // (*) Two quorums can result; docs/failure-model.md lists these exceptions. verifier.h, rivals.h, locator.h
 // and directory_table.h state the rules. tests/peer_sim runs them with real engines.
 //
@@ -138,7 +135,7 @@ class PeerIdentity {
                                               const std::string& source) const;
   std::optional<int64_t> rival_instance(const std::optional<quorum::Location>& claim,
                                         const quorum::Notification& message) const;
-  void take_grants(const std::vector<quorum::Location>& locations, const quorum::Notification& message);
+  void take_grants(const std::vector<quorum::Location>& locations);
 
   Context context_;
   Verifier verifier_{context_};

@@ -22,8 +22,7 @@ void Locator::update_members() {
 void Locator::set_directories(const quorum::DirectoryIds& directories, ServerId leader) {
   directories_ = directories;
   leader_ = leader;
-  end_probes(
-      [this](const Probe& each) { return each.location.directory != 0 && is_replaced(each.location); });
+  end_probes([this](const Probe& each) { return is_replaced(each.location); });
   for (const auto& [server, member] : members_) {
     revoke_if_replaced(server);
     // The table arrives on another connection than claims and grants, and may be later.
@@ -45,8 +44,6 @@ bool Locator::is_replaced(const quorum::Location& location) const {
 bool Locator::revoke_if_replaced(ServerId server) {
   const Member& member = members_.at(server);
   if (!member.location || !is_replaced(*member.location)) return false;
-  // A grant of release 0.4.0 names no directory, so it is judged when the process has reported its own.
-  if (member.location->directory == 0 && !member.connected_instance) return false;
   note_disconnected(server);
   context_.decide(Remark{fmt::format(
       "server {} has another data directory now, so its earlier address is no longer used", server.value)});
@@ -118,8 +115,8 @@ void Locator::take_grant(const quorum::Location& location) {
   if (!context_.options.follows_moved_peers) return;
   const auto address = numeric_address(location.address);
   if (!address || is_unspecified(*address) || !tracks(location.server)) return;
-  // It comes from an earlier leader.
-  if (leads() ? !is_confirmed(location) : location.directory == 0 && !directories_.empty()) return;
+  // On a leader, it comes from an earlier one.
+  if (location.directory == 0 || (leads() && !is_confirmed(location))) return;
   quorum::Location granted = location;
   granted.address = *address;
   Member& member = members_.at(location.server);

@@ -92,16 +92,15 @@ void Verifier::refuse(const Caller& caller, int64_t instance, const Result<int64
 // Only a caller with the configured name can expect DNS to catch up.
 std::string Verifier::refusal_frames(const quorum::ElectionHello& hello, Failure failure) const {
   using Kind = quorum::Refusal::Kind;
-  const bool knows_all = quorum::claim_in(hello.address).value_or(quorum::MemberClaim{}).knows_all_refusals;
   const Addresses& configured = context_.members.at(hello.server);
   const std::string expected = context_.configured_address(hello.server);
   std::string frames;
-  if (knows_all && is_named(configured) && is_among(address_in(hello.address), configured)) {
+  if (is_named(configured) && is_among(address_in(hello.address), configured)) {
     const bool may_observe = failure != Failure::other_process && context_.local.leads_without(hello.server);
     frames = quorum::encode_refusal({may_observe ? Kind::pending_at_leader : Kind::pending, expected});
   }
   if (failure == Failure::slow) return frames;
-  const bool has_data = knows_all && context_.local.has_data();
+  const bool has_data = context_.local.has_data();
   return frames + quorum::encode_refusal({has_data ? Kind::refused_with_data : Kind::refused, expected});
 }
 

@@ -10,23 +10,16 @@ namespace {
 // The result of a round stays for this long, so that every learner acts on it before the next request.
 constexpr int64_t kRoundPauseMs = 1000;
 
-// This is how release 0.2.0 reports a digest mismatch.
-bool is_diverged(const quorum::Condition& condition) {
-  return condition.tree == quorum::TreeCondition::diverged;
-}
-
 }  // namespace
 
 quorum::Comparison DigestComparison::of_source() const {
   const auto& source = peers_.source();
-  return source ? source->comparison.value_or(quorum::Comparison{}) : quorum::Comparison{};
+  return source ? source->comparison : quorum::Comparison{};
 }
 
 bool DigestComparison::is_wanted_by_learner() const {
-  return std::ranges::any_of(peers_.learners(), [](const auto& entry) {
-    const quorum::Condition& learner = entry.second.condition;
-    return learner.comparison ? learner.comparison->is_wanted : is_diverged(learner);
-  });
+  return std::ranges::any_of(peers_.learners(),
+                             [](const auto& entry) { return entry.second.condition.comparison.is_wanted; });
 }
 
 // A round has no timeout, so that a slow voter counts too. The engine disconnects one that hangs.
@@ -34,8 +27,8 @@ bool DigestComparison::is_round_complete() const {
   const std::optional<Zxid> requested = own().requested;
   return state_.last_applied() >= requested && std::ranges::all_of(peers_.learners(), [&](const auto& entry) {
            const quorum::Condition& learner = entry.second.condition;
-           if (!learner.comparison || learner.tree != quorum::TreeCondition::sound) return true;
-           const auto& digest = learner.comparison->own;
+           if (learner.tree != quorum::TreeCondition::sound) return true;
+           const auto& digest = learner.comparison.own;
            return !engine_.status().configs().is_voter(entry.second.server) ||
                   (digest && digest->zxid >= requested);
          });
@@ -81,9 +74,7 @@ void DigestComparison::count_digests() {
       voters[report.own->digest].insert(server);
   };
   count(server_.self, comparison);
-  for (const auto& [link, learner] : peers_.learners()) {
-    if (learner.condition.comparison) count(learner.server, *learner.condition.comparison);
-  }
+  for (const auto& [link, learner] : peers_.learners()) count(learner.server, learner.condition.comparison);
   for (const auto& [digest, equal] : voters) {
     if (!engine_.status().configs().is_quorum(equal)) continue;
     comparison.agreed = {zxid, digest};
@@ -101,10 +92,8 @@ void DigestComparison::find_differences() {
     if (is_comparable ? ours != theirs : before.contains(peer)) differing_.insert(peer);
   };
   if (!server_.is_leader) compare(source_id(), of_source().own);
-  for (const auto& [link, learner] : peers_.learners()) {
-    if (learner.condition.comparison) compare(learner.server, learner.condition.comparison->own);
-    if (is_diverged(learner.condition)) differing_.insert(learner.server);
-  }
+  for (const auto& [link, learner] : peers_.learners())
+    compare(learner.server, learner.condition.comparison.own);
 }
 
 std::optional<DigestComparison::Verdict> DigestComparison::verdict() const {

@@ -4,8 +4,7 @@
 // which no learner has passed yet. Each server reports its digest at that zxid, and the leader announces the
 // digest that a quorum has reported. A follower relays all of this for its observers. Clients do not wait.
 //
-// Apache ZooKeeper, releases before 0.3.0, and servers with a corrupt tree report no digest. They belong to
-// no quorum.
+// Apache ZooKeeper and servers with a corrupt tree report no digest. They belong to no quorum.
 //
 // Owner: DivergenceGuard. Threads: the loop thread.
 //
@@ -52,8 +51,8 @@ class DigestComparison {
   ServerId source_id() const { return engine_.status().observer_master().value_or(server_.leader); }
 
  private:
-  quorum::Comparison& own() { return peers_.own_comparison(); }
-  const quorum::Comparison& own() const { return peers_.own_comparison(); }
+  quorum::Comparison& own() { return peers_.own().comparison; }
+  const quorum::Comparison& own() const { return peers_.own().comparison; }
   quorum::Comparison of_source() const;
   bool is_wanted_by_learner() const;
   bool is_round_complete() const;

@@ -36,39 +36,24 @@ void PeerConditions::role_ended() {
   source_.reset();
   learners_.clear();
   sent_ = {};
-  comparison_ = sent_comparison_ = {};
+  own_.comparison = {};
   owes_reply_ = false;
-}
-
-// After a digest mismatch, release 0.2.0 copies any sound source without a quorum and without saving its
-// tree. It keeps its tree and serves only if the source tolerates the same finding.
-quorum::Condition PeerConditions::for_learner(LinkId link, quorum::Condition message) const {
-  using quorum::TreeCondition;
-  const auto learner = learners_.find(link);
-  if (learner == learners_.end() || learner->second.condition.tree != TreeCondition::diverged) return message;
-  if (message.tree == TreeCondition::sound) {
-    message.tree = TreeCondition::diverged;
-    message.is_tolerated = true;
-  }
-  return message;
 }
 
 void PeerConditions::flush(Instant now) {
   // The repetition reaches learners that have joined meanwhile.
   constexpr int64_t kRepeatMs = 200;
-  const bool has_problem = !own_.is_healthy() || comparison_.is_wanted || comparison_.requested;
-  const bool has_changed = own_ != sent_ || comparison_ != sent_comparison_;
-  const bool is_due = has_changed || (has_problem && now >= sent_at_.plus_ms(kRepeatMs));
+  const bool has_problem = !own_.is_healthy() || own_.comparison.is_wanted || own_.comparison.requested;
+  const bool is_due = own_ != sent_ || (has_problem && now >= sent_at_.plus_ms(kRepeatMs));
   if (!std::exchange(owes_reply_, false) && !is_due) return;
   quorum::Condition message = sent_ = own_;
-  message.comparison = sent_comparison_ = comparison_;
   message.wants_reply = is_due && has_problem;
   if (is_due) sent_at_ = now;
   constexpr auto kType = quorum::PacketType::condition;
-  if (engine_.status().has_paddock_leader())
-    engine_.send_to_leader(kType, Zxid{}, Bytes(quorum::encode_condition(message)), {});
+  const Bytes data(quorum::encode_condition(message));
+  if (engine_.status().has_paddock_leader()) engine_.send_to_leader(kType, Zxid{}, data, {});
   for (const LinkId link : engine_.status().paddock_learners())
-    engine_.send_to_learner(link, kType, Zxid{}, Bytes(quorum::encode_condition(for_learner(link, message))));
+    engine_.send_to_learner(link, kType, Zxid{}, data);
 }
 
 }  // namespace paddock::replica

@@ -1,6 +1,6 @@
 // PeerConditions: the exchange of quorum::Condition between this server, the server that it learns from (its
 // source), and its learners. Healthy servers send nothing. A server with a problem repeats its condition, and
-// its peers reply with theirs. Apache ZooKeeper and release 0.1.0 never reply.
+// its peers reply with theirs. Apache ZooKeeper never replies.
 //
 // Owner: Core. Threads: the loop thread.
 //
@@ -26,8 +26,6 @@ class PeerConditions {
 
   // Each guard keeps its fields up to date.
   quorum::Condition& own() { return own_; }
-  quorum::Comparison& own_comparison() { return comparison_; }
-  const quorum::Comparison& own_comparison() const { return comparison_; }
   const std::optional<quorum::Condition>& source() const { return source_; }
   const std::map<LinkId, Learner>& learners() const { return learners_; }
   // Null: that server has not reported.
@@ -42,13 +40,9 @@ class PeerConditions {
   void flush(Instant now);
 
  private:
-  quorum::Condition for_learner(LinkId link, quorum::Condition message) const;
-
   zab::Engine& engine_;
-  quorum::Condition own_;  // without its comparison
-  quorum::Comparison comparison_;
+  quorum::Condition own_;
   quorum::Condition sent_;
-  quorum::Comparison sent_comparison_;
   Instant sent_at_;
   bool owes_reply_ = false;
   std::optional<quorum::Condition> source_;

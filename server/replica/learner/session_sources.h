@@ -16,7 +16,7 @@
 
 namespace paddock::replica {
 
-// The mark, in place of -1 as the zxid of a REQUEST. Apache ZooKeeper and Paddock 0.2.0 ignore that field.
+// The mark, in place of -1 as the zxid of a REQUEST. Apache ZooKeeper ignores that field.
 inline constexpr Zxid kMovedSessionZxid{1};
 
 class SessionSources {

@@ -126,30 +126,19 @@ void LeaderDiscovery::invite(Progress& learner) {
       learner, encode_leader_info(epoch_, encode_log_summary(summary), context_.features.protocol_version()));
 }
 
-// Paddock 0.3.0 sends zxid 0 when it wants a snapshot. Its notification shows the real end of its log if it
-// had already promised a later epoch, because it then acknowledges nothing more in the current one.
-std::optional<Position> LeaderDiscovery::true_position(const Progress& learner,
-                                                       uint32_t current_epoch) const {
-  if (!learner.features().is_paddock || learner.position() != Zxid{} || current_epoch == 0)
-    return Position{current_epoch, learner.position()};
-  const auto& report = peers_.of(learner.server()).log;
-  const bool is_final =
-      report && report->position.epoch == current_epoch && report->accepted_epoch > current_epoch;
-  return is_final ? std::optional(report->position) : std::nullopt;
-}
-
 bool LeaderDiscovery::take_promise(const Progress& learner, int32_t current_epoch,
                                    const std::optional<LogSummary>& log) {
   if (current_epoch < 0) return true;
   const ServerId server = learner.server();
-  const auto position = log ? log->position : true_position(learner, static_cast<uint32_t>(current_epoch));
+  const Position position =
+      log ? log->position : Position{static_cast<uint32_t>(current_epoch), learner.position()};
   const bool is_in_time = first_->contains(learner.link()) || configs_.may_begin_epoch({{own_id_, server}});
   ahead_.erase(learner.link());
-  if (!position || (!is_in_time && takes_part(learner))) {
+  if (!is_in_time && takes_part(learner)) {
     has_uncounted_ = true;
   } else if (configs_.is_recovering(server)) {
     take_support(learner, log);
-  } else if (inherited_.is_ahead(*position) && !is_excused(learner, *position)) {
+  } else if (inherited_.is_ahead(position) && !is_excused(learner, position)) {
     ahead_.insert(learner.link());
     // A new voter waits until the fate of its extra entries is known.
     if (!is_new_voter(learner) || inherited_.pending() == Fate::maybe_committed) {
@@ -158,7 +147,7 @@ bool LeaderDiscovery::take_promise(const Progress& learner, int32_t current_epoc
     }
   } else if (takes_part(learner) && learner.position() != kNoVote) {
     quorums_.promise(server, reported_data(log));
-    inherited_.add(server, *position);
+    inherited_.add(server, position);
   }
   judge_learners_ahead();
   if (quorums_.promised()) {

@@ -11,8 +11,8 @@
 // 3. A promise counts only while its link is open. If one is lost before a quorum has promised, the role
 //    ends, because that voter will not promise the same epoch again.
 // 4. Promises count together only if all their links had joined before the first LEADERINFO (rule "joined
-//    first"), and only with a true position. If others would complete the quorum, the role ends, and this
-//    server's next attempt waits for them.
+//    first"). If others would complete the quorum, the role ends, and this server's next attempt waits for
+//    them.
 // 5. Whether an empty voter counts depends only on what ACKEPOCH shows, and on this server's own disk (rule
 //    "empty voters make no promise").
 #pragma once
@@ -71,7 +71,6 @@ class LeaderDiscovery {
   void invite_joined();
   void invite(Progress& learner);
   bool takes_part(const Progress& learner) const;
-  std::optional<Position> true_position(const Progress& learner, uint32_t current_epoch) const;
   VoterData assumed_data(uint32_t accepted) const;
   VoterData reported_data(const std::optional<LogSummary>& log) const;
   Support answered() const;

@@ -48,7 +48,7 @@ struct Lineage {
   std::vector<EpochMark> marks;  // ascending
   // The cluster began before every voter had reported an empty directory. Its first mark is never removed.
   bool began_alone = false;
-  // Empty once the last epoch is known to be established. Releases up to 0.6.0 ignore it.
+  // Empty once the last epoch is known to be established.
   PreviousVoters previous = {};
   // It is a standalone server's, and another voter has reported the same data. Those releases ignore it too.
   bool has_twin = false;

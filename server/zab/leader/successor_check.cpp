@@ -55,7 +55,7 @@ void SuccessorCheck::send(const Progress& learner, quorum::PriorityNotice notice
                  encode_packet(PacketType::priority, Zxid{}, quorum::encode_priority_notice(notice)));
 }
 
-// Up to release 0.3.0, a follower reports the result of its test only when it is asked again.
+// The request is repeated, because an announcement cancels the follower's test.
 void SuccessorCheck::tick() {
   std::erase_if(checks_, [this](const auto& entry) {
     const Progress* const learner = learners_.find(entry.first);

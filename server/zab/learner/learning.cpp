@@ -275,7 +275,6 @@ void Learning::take_broadcast(const QuorumPacket& packet) {
       broadcast_.take_inform(zxid, packet.data.view().substr(kLeaderIdBytes));
       return take_next_leader(packet.data);
     case PacketType::leader_info:
-      // Up to release 0.3.0, a leader begins its next epoch on the same link. This server rejoins instead.
       return end_.set(Reason::unexpected_packet, "LEADERINFO during the broadcast");
     case PacketType::ping:
       take_confirmation(packet.data);

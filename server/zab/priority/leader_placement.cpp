@@ -199,7 +199,7 @@ std::optional<LeaderPlacement::Obstacle> LeaderPlacement::ensemble_obstacle(int6
     const auto entry = peers_.find(learner.link());
     if (!learner.features().is_paddock)
       return about("is Apache ZooKeeper and would disconnect its clients", false);
-    if (entry == peers_.end()) return about("has not reported a priority (that needs Paddock 0.2.0)", false);
+    if (entry == peers_.end()) return about("has not reported a priority", false);
     const quorum::PriorityReport& report = entry->second.report;
     if (report.has_apache_observers) return about("has observers that are Apache ZooKeeper", false);
     if (report.impairment == Impairment::slow_disk) return about("has a slow or hung disk", true);

@@ -219,16 +219,17 @@ TEST_CASE("A connection that reaches another process at a granted address is clo
 
 TEST_CASE("Only with followMovedPeers is a leader's grant used, and the own location is always reported") {
   const bool follows = GENERATE(true, false);
-  const uint64_t directory = GENERATE(0U, 7U);  // release 0.4.0 sends none
+  const uint64_t directory = GENERATE(0U, 7U);
+  const bool is_used = follows && directory != 0;
   ConnectedServer server(follows);
   quorum::Notification message = ConnectedServer::vote_of(std::nullopt);
   message.state = quorum::PeerState::leading;
   quorum::append_locations(message,
                            {{kMember, kConnected, "", directory}, {ServerId{1}, 10, "10.0.0.9", directory}});
   CHECK(server.identity.take_notification(kMember, message, "10.0.0.4", server.now));
-  CHECK(server.decisions() == (follows ? "probe 10.0.0.9;" : ""));
+  CHECK(server.decisions() == (is_used ? "probe 10.0.0.9;" : ""));
   server.answer(10);
-  CHECK(server.identity.fallback_address(ServerId{1}) == (follows ? "10.0.0.9" : ""));
+  CHECK(server.identity.fallback_address(ServerId{1}) == (is_used ? "10.0.0.9" : ""));
   server.identity.add_locations(message, "10.0.0.2");
   CHECK(quorum::take_locations(message) == std::vector<quorum::Location>{{ServerId{2}, 20, "10.0.0.2", 0}});
 }
