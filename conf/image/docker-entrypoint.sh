@@ -54,7 +54,6 @@ run_command() {
     # These need no zoo.cfg, or come back here under their own name.
     etcdctl | */etcdctl | /run.sh | /opt/bitnami/scripts/*/run.sh | /etc/confluent/docker/run | *zookeeper-server-start*) exec "$@" ;;
     /opt/bitnami/scripts/etcd/*) exec "$@" ;;
-    paddockd | */paddockd) [[ $2 != --etcd-rollback ]] || exec "$@" ;;
     */run.sh) [[ -e $1 ]] || start_default_server "${@:2}" ;;
   esac
   [[ $0 != */etcd/* ]] || exec "$@"

@@ -215,7 +215,7 @@ std::vector<std::string> split_options(std::string_view line) {
 Result<Config> load_config(const CommandLine& command_line) {
   const Options own = separate(command_line.arguments);
   for (const std::string& word : own.others) {
-    if (word == "--probe" || word == "--export" || word == "--etcd" || word == "--etcd-rollback")
+    if (word == "--probe" || word == "--export" || word == "--etcd")
       return make_fault("{} must be the first argument", word);
     if (word.starts_with('-')) return make_fault("'{}' is not an option", word);
   }

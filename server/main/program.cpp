@@ -6,7 +6,6 @@
 #include <cstdlib>
 #include <utility>
 
-#include "server/etcd_entry/start/etcd_earlier_layout.h"
 #include "server/logging/logger.h"
 #include "server/main/commands/check_command.h"
 #include "server/main/commands/dev_command.h"
@@ -31,7 +30,6 @@ usage: paddockd [-Dkey=value...] ZOO_CFG
        paddockd --probe live|ready [ZOO_CFG]
        paddockd --export ZOO_CFG|DATADIR TARGET
        paddockd --etcd [ETCD_FLAG...]
-       paddockd --etcd-rollback DATA_DIR
 
 ZOO_CFG is a ZooKeeper configuration file. -D options set properties as in ZooKeeper and take precedence over the
 file. The server also reads -D options from SERVER_JVMFLAGS and JVMFLAGS, in the environment or in java.env next
@@ -45,8 +43,6 @@ to ZOO_CFG.
              passes, and with 1 otherwise. The default is zoo.cfg in $ZOO_CONF_DIR or /conf, or else port 2181.
   --export   Write the data of a stopped server to TARGET/version-2, in Apache ZooKeeper's format.
   --etcd     Take etcd's flags, variables or configuration file, as under the name etcd. See --etcd --help.
-  --etcd-rollback
-             Move the data of a stopped member out of DATA_DIR/member, so that release 0.3.0 can start on it.
   --help     Print this text.
   --version  Print the version.
 
@@ -76,14 +72,6 @@ int export_data(std::vector<std::string> arguments) {
   if (done) return print_output(*done);
   logging::print_to_terminal(done.fault().message);
   return kBadDataDirectory;
-}
-
-int roll_back_etcd(const std::vector<std::string>& arguments) {
-  const bool is_valid = arguments.size() == 2 && !arguments[1].empty();
-  const auto done = is_valid ? roll_back_layout(arguments[1]) : make_fault("--etcd-rollback needs DATA_DIR");
-  if (done) return print_output(*done);
-  logging::print_to_terminal(done.fault().message);
-  return is_valid ? kBadDataDirectory : kBadInvocation;
 }
 
 int image_directories(const std::vector<std::string>& arguments) {
@@ -138,7 +126,6 @@ int run_program(std::string_view program, std::vector<std::string> arguments) {
   if (is_etcd_program(program)) return run_as_etcd(arguments);
   if (!arguments.empty() && arguments[0] == "--etcd")
     return run_as_etcd({arguments.begin() + 1, arguments.end()});
-  if (!arguments.empty() && arguments[0] == "--etcd-rollback") return roll_back_etcd(arguments);
   if (!arguments.empty() && arguments[0] == "--probe") return probe(std::move(arguments));
   if (!arguments.empty() && arguments[0] == "--export") return export_data(std::move(arguments));
   if (!arguments.empty() && arguments[0] == "--image-directories") return image_directories(arguments);

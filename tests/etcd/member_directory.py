@@ -19,12 +19,11 @@ FOREIGN_LOG = "does not belong to the data"
 
 
 class DirectoryCase(SnapshotCase):
-    def lone(self, command=None, wal_dir=None):
+    def lone(self, wal_dir=None):
         """Leaves a stopped member with the value "old"."""
         self.cluster = self.members("a")
         self.member = self.cluster[1]
         self.data = self.member.flags["data-dir"]
-        self.member.command = command or self.member.command
         self.member.variables["PADDOCK_SETTINGS"] = "preAllocSize=1024"
         if wal_dir:
             self.member.flags["wal-dir"] = self.member.directory / wal_dir

@@ -95,7 +95,7 @@ class Values(cases.ServerCase):
         config = self.directory / "zoo.cfg"
         code, output = self.check({}, config, "--check")
         self.assertEqual((code, output.splitlines()[-1:]), (0, self.check({})[1].splitlines()[-1:]))
-        for option in ("--probe", "--export", "--etcd", "--etcd-rollback"):
+        for option in ("--probe", "--export", "--etcd"):
             code, output = self.check({}, config, option)
             self.assertEqual(code, 2)
             self.assertIn(f"{option} must be the first argument", output)

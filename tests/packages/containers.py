@@ -520,9 +520,12 @@ class Etcd(ContainerCase):
         container.kill()
         return found
 
-    def roll_back(self, directory, volumes):
-        """As root and without the image's entry point, like the init container of a pod."""
-        return self.output("--etcd-rollback", directory, entrypoint=["paddockd"], volumes=volumes)
+    def move_beside_member(self, data):
+        """Imitates the layout of release 0.3.0, and keeps all owners."""
+        for path in list((data / "member").iterdir()):
+            if path.name not in ("snap", "wal"):
+                path.rename(data / path.name)
+        (data / "member/snap/db").write_bytes((data / "paddock/MEMBER").read_bytes())
 
     def test_the_earlier_layout_is_upgraded_and_keeps_its_owner(self):
         for at, data, owner, user in (("/bitnami/etcd", "/bitnami/etcd/data", 1001, 0), ("/bitnami/etcd", "/bitnami/etcd/data", 1001, 1001),
@@ -533,8 +536,7 @@ class Etcd(ContainerCase):
                 options = {"volumes": {at: "data"}, "user": user, **BITNAMI_ETCD}
                 self.exchange("old", ETCD_DATA_DIR=data, **options)
                 for value in ("old", "new"):
-                    self.assertIn(f"moved back to {data}/paddock", self.roll_back(data.removesuffix("/member"), options["volumes"]))
-                    self.assertEqual(self.owners("data"), {owner})
+                    self.move_beside_member(self.engine.volume("data") / Path(data).relative_to(at))
                     self.assertEqual(self.exchange("new", **options), value)
                     self.assertEqual(self.owners("data"), {owner})
 
@@ -543,7 +545,7 @@ class Etcd(ContainerCase):
             with self.alone(directory_owner):
                 volumes, data = {"/bitnami/etcd": self.bitnamis_volume()}, self.engine.volume("bitnami") / "data"
                 self.exchange("old", "--etcd", "--data-dir=/bitnami/etcd/data", entrypoint=["paddockd"], volumes=volumes)
-                self.output("paddockd", "--etcd-rollback", "/bitnami/etcd/data", volumes=volumes)
+                self.move_beside_member(data)
                 self.assertEqual(self.owners("bitnami"), {1001})
                 # Releases up to 0.4.0 did not give root's files to the volume's owner.
                 for path in data.rglob("*"):
@@ -552,14 +554,6 @@ class Etcd(ContainerCase):
                 for _ in range(2):
                     self.assertEqual(self.exchange("old", volumes=volumes, **BITNAMI_ETCD), "old")
                     self.assertEqual((data / "member/paddock").stat().st_uid, 0)
-
-    def test_a_rollback_leaves_the_data_in_a_volume_at_member(self):
-        volumes = {"/default.etcd/member": "data"}
-        self.exchange("old", "etcd", volumes=volumes)
-        flag = re.search("--data-dir=.*", self.roll_back("/default.etcd", volumes))[0]
-        self.assertTrue((self.engine.volume("data") / "paddock/FORMAT").exists())
-        self.assertEqual(self.exchange("new", "sh", "-c", f"etcd {flag}", volumes=volumes), "old")
-        self.assertEqual(self.exchange("last", "etcd", volumes=volumes), "new")
 
     def test_etcds_own_data_stops_the_start_with_advice_that_the_image_can_follow(self):
         volumes = self.holding({"/default.etcd": ETCD})

@@ -186,13 +186,11 @@ class RunAsRoot(cases.ServerCase):
             self.paddock("cp", "/app", f"json:shared/{name}")
         self.assertEqual(victim.read_text(), "old")
 
-    def test_the_etcd_entry_point_and_its_rollback_leave_only_files_of_the_owner(self):
+    def test_the_etcd_entry_point_leaves_only_files_of_the_owner(self):
         data = self.users_directory("data")
         client, peer = (f"http://127.0.0.1:{free_port()}" for _ in range(2))
         self.run_until("event=recovered", self.paddockd, "--etcd", f"--data-dir={data}", f"--listen-client-urls={client}",
                        f"--advertise-client-urls={client}", f"--listen-peer-urls={peer}")
-        self.assert_users(data)
-        self.execute(self.paddockd, "--etcd-rollback", data)
         self.assert_users(data)
 
     def test_the_files_of_an_agent_belong_to_the_owner(self):

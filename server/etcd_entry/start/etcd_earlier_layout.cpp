@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -17,11 +16,9 @@
 #include "protocol/config/durable_files.h"
 #include "protocol/config/owned_files.h"
 #include "protocol/config/text_file.h"
-#include "server/config/config.h"
 #include "server/etcd_entry/start/etcd_files.h"
 #include "server/etcd_entry/start/etcd_quarantine.h"
 #include "server/etcd_entry/start/etcd_stamps.h"
-#include "server/recovery/ownership.h"
 #include "server/store/directory/directory_lock.h"
 #include "server/store/directory/place_file.h"
 #include "server/system/image.h"
@@ -166,8 +163,9 @@ bool is_one_file_system(const std::string& one, const std::string& other) {
 }
 
 // `member` may be a volume, or a link to another disk.
-Status move_server_entry(const MemberLayout& layout, const std::string& from, const std::string& to,
-                         const std::string& name) {
+Status move_server_entry(const MemberLayout& layout, const std::string& name) {
+  const std::string& from = layout.data_dir;
+  const std::string to = layout.member();
   const std::string source = from + "/" + name;
   const std::string target = to + "/" + name;
   if (is_one_file_system(from, to)) return rename_if_there(source, target);
@@ -213,54 +211,6 @@ Status quarantine_duplicates(const MemberLayout& layout, std::vector<std::string
 Result<store::StoreLocks> lock_store_in(const std::string& directory) {
   if (!list_store(directory).has_data()) return store::StoreLocks();
   return store::lock_existing(store::posix_env(), store::DataDirs{directory}.store(), {kStartPatience, {}});
-}
-
-// --- The rollback
-
-// Release 0.3.0 would use any log that it finds.
-Status expect_paired_log(const MemberLayout& layout) {
-  const auto text = config::read_text(entry_files(layout.member()).config());
-  const auto lines = config::parse_properties(text ? *text : "");
-  if (!lines) return lines.fault();
-  for (const config::PropertyLine& line : *lines) {
-    if (line.key != "dataLogDir" || !has_foreign_log({layout.member(), line.value})) continue;
-    return make_fault(
-        "the log in {} does not belong to {}. Start the member once with this release, and try again",
-        line.value, layout.member());
-  }
-  return ok_status();
-}
-
-Status move_out_of_member(const MemberLayout& layout, std::vector<std::string>& notices) {
-  std::vector<std::string> names = server_entries(layout.member());
-  std::ranges::reverse(names);
-  for (const fs::path quarantine : quarantines_in(layout.member())) {
-    if (!is_present(layout.data_dir / quarantine.filename())) names.push_back(quarantine.filename());
-  }
-  Status done = quarantine_duplicates(layout, notices);
-  if (done) done = remove_durably(store::kInitializeFile.in(layout.member()));
-  for (const std::string& name : names) {
-    if (done) done = move_server_entry(layout, layout.member(), layout.data_dir, name);
-  }
-  return done;
-}
-
-// Gives `member` the stamp with which release 0.3.0 keeps the data beside it.
-Status stamp_for_earlier_release(const MemberLayout& layout) {
-  const etcd_entry::EntryFiles entry = entry_files(layout.data_dir);
-  MemberStamp stamp = stamp_of_store(layout.earlier_store());
-  if (stamp.id.empty()) stamp.id = new_stamp_id();
-  Status done = make_private_directory(entry.directory);
-  if (done) done = durable_files::replace(entry.member_id(), stamp.id + "\n");
-  return done ? stamp_member(layout, stamp) : done;
-}
-
-// Data must not leave a volume for a directory that goes away with the container.
-bool is_only_volume(const MemberLayout& layout) {
-  const MountTable mounts;
-  const Mount outer = mounts.holding(layout.data_dir);
-  return runs_in_image() && outer.kind != Mount::Kind::lasting &&
-         mounts.holding(layout.member()).point != outer.point;
 }
 
 }  // namespace
@@ -338,80 +288,17 @@ Status move_into_member(const MemberLayout& layout, std::vector<std::string>& no
   if (done) done = quarantine_duplicates(layout, notices);
   const bool has_store = is_present(layout.earlier_store());
   for (const std::string& name : server_entries(layout.data_dir)) {
-    if (done) done = move_server_entry(layout, layout.data_dir, layout.member(), name);
+    if (done) done = move_server_entry(layout, name);
   }
-  const std::string way_back =
-      fmt::format("Before you return to an earlier release, run `paddockd --etcd-rollback {}`",
-                  store::shell_word(layout.data_dir));
   if (!done) {
-    return reword_fault(done.fault(), "the data cannot be moved into {}: {}. The next start continues. {}",
-                        layout.member(), done.fault().message, way_back);
+    return reword_fault(done.fault(), "the data cannot be moved into {}: {}. The next start continues",
+                        layout.member(), done.fault().message);
   }
   if (has_store) {
-    notices.push_back(
-        fmt::format("the data has moved into {}, and deleting that directory now deletes it. {}",
-                    layout.member(), way_back));
+    notices.push_back(fmt::format("the data has moved into {}, and deleting that directory now deletes it",
+                                  layout.member()));
   }
   return done;
-}
-
-Result<std::string> roll_back_layout(const std::string& directory) {
-  const fs::path named = absolute_directory(directory);
-  MemberLayout layout = etcd_entry::find_member_layout(named);
-  // The log reports `member` as the server's data directory.
-  if (const MemberLayout parent{named.parent_path()};
-      parent.member() == named && is_present(parent.database()))
-    layout = parent;
-  recovery::keep_owners({layout.data_dir});
-  recovery::keep_owners({layout.member()});
-  const auto found = inspect_member(layout);
-  if (!found) return found.fault();
-  const bool holds_data = found->has_store && !has_earlier_files(layout);
-  const MemberAction action = etcd_entry::member_action(*found);
-  // Release 0.3.0 would advise deleting it.
-  if (holds_data && action == MemberAction::refuse_incomplete) {
-    return make_fault("{} is incomplete. Start the member once with this release, and try again",
-                      layout.member());
-  }
-  const bool is_unstamped =
-      holds_data && found->database == MemberFile::missing && action == MemberAction::keep;
-  if (stamp_in(layout.database()).id != kLayoutId && !is_unstamped) {
-    if (!has_earlier_files(layout) && !is_present(layout.member()))
-      return make_fault("{} holds no member. Name the directory of --data-dir", directory);
-    return fmt::format("Nothing has to be moved: release 0.3.0 can start on {}.\n", layout.data_dir);
-  }
-  const auto outer_lock = lock_store_in(layout.data_dir);
-  const auto inner_lock = outer_lock ? lock_store_in(layout.member()) : outer_lock.fault();
-  if (!inner_lock) {
-    const Fault& fault = inner_lock.fault();
-    return fault.kind == FaultKind::locked ? reword_fault(fault, "{} Stop the member first", fault.message)
-                                           : fault;
-  }
-  struct stat owner {};
-  std::ignore = stat((found->has_store ? layout.store() : layout.member()).c_str(), &owner);
-
-  // The volume then becomes the data directory. Release 0.3.0 refuses the directory above it, whose `member`
-  // has a WAL but no database.
-  const bool stays = is_only_volume(layout);
-  const MemberLayout earlier = stays ? MemberLayout{layout.member()} : layout;
-  std::vector<std::string> lines;
-  remove_scrap(layout);
-  Status done = stays ? ok_status() : expect_movable(layout.member(), layout.data_dir);
-  if (done && found->has_store) done = expect_paired_log(layout);
-  if (done) done = stamp_member(layout);
-  if (done && !stays) done = move_out_of_member(layout, lines);
-  if (done) done = stamp_for_earlier_release(earlier);
-  if (done && stays) done = remove_durably(layout.database());
-  for (const std::string& path : {earlier.snap(), earlier.wal(), entry_files(earlier.data_dir).directory}) {
-    if (owner.st_uid != 0) owned_files::chown_tree(path, owner.st_uid, owner.st_gid);
-  }
-  if (stays) owned_files::chown_tree(earlier.member(), owner.st_uid, owner.st_gid);
-  if (!done) return done.fault();
-  lines.push_back(stays ? fmt::format("The data stays in the volume. Start release 0.3.0 with --data-dir={}",
-                                      store::shell_word(earlier.data_dir))
-                        : fmt::format("The data has moved back to {}. Release 0.3.0 can start now.",
-                                      store_path(earlier.data_dir)));
-  return fmt::format("{}\n", fmt::join(lines, "\n"));
 }
 
 }  // namespace paddock

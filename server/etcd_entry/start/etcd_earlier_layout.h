@@ -1,11 +1,11 @@
-// The layout of releases up to 0.3.0, whose data is beside `member`: their rule, the move of the data into
-// `member`, and the move back for a rollback.
+// The layout of releases up to 0.3.0, whose data is beside `member`: their rule, and the move of the data into
+// `member`.
 //
 // Invariants
-// 1. The stamp kLayoutId is durable before the first rename into `member`, and until after the last one out
-//    of it. Earlier releases refuse it, so none sees a part of the data.
-// 2. With that stamp, each move can be repeated in either direction after a crash. If an entry exists in both
-//    places, the one in `member` applies, and the other is quarantined.
+// 1. The stamp kLayoutId is durable before the first rename into `member`. Earlier releases refuse it, so
+//    none sees a part of the data.
+// 2. With that stamp, the move can be repeated after a crash. If an entry exists in both places, the one in
+//    `member` applies, and the other is quarantined.
 // 3. Between two file systems, a copy is durable under its final name before the original is removed.
 //
 // Threads: the main thread. All functions block.
@@ -41,8 +41,5 @@ std::optional<bool> is_recorded_restore(const etcd_entry::MemberLayout& layout, 
 
 // Requires: `member` has the stamp kLayoutId, or there is no store to move.
 Status move_into_member(const etcd_entry::MemberLayout& layout, std::vector<std::string>& notices);
-
-// paddockd --etcd-rollback. Returns a report for the operator. It changes nothing if it is repeated.
-Result<std::string> roll_back_layout(const std::string& directory);
 
 }  // namespace paddock

@@ -92,10 +92,6 @@ std::string stamp_line(const MemberStamp& stamp) {
   return fmt::format("{} {} {}", kStampWord, stamp.id, stamp.serial);
 }
 
-std::string new_stamp_id() {
-  return fmt::format("{:016x}", recovery::system_context().token);
-}
-
 std::vector<std::string> wal_files_in(const std::string& directory) {
   std::vector<std::string> files;
   for (const std::string& name : names_in_directory(directory)) {
@@ -126,7 +122,7 @@ Result<etcd_entry::MemberFindings> inspect_member(const MemberLayout& layout) {
   return found;
 }
 
-Status stamp_member(const MemberLayout& layout, const MemberStamp& stamp) {
+Status stamp_member(const MemberLayout& layout) {
   const std::string id = stamp_in(layout.database()).id;
   Status done = make_private_directory(layout.snap());
   if (done) done = make_private_directory(layout.wal());
@@ -134,15 +130,15 @@ Status stamp_member(const MemberLayout& layout, const MemberStamp& stamp) {
   // bbolt would initialize an empty file, but rejects this text.
   constexpr const char* kExplanation =
       "\nThis file holds no keys, and is not a backup. Use `etcdctl snapshot save` for that.\n";
-  if (done && id != stamp.id)
-    done = durable_files::replace(layout.database(), stamp_line(stamp) + kExplanation);
+  if (done && id != kLayoutId)
+    done = durable_files::replace(layout.database(), stamp_line({kLayoutId}) + kExplanation);
   if (!done || !wal_files_in(layout.wal()).empty()) return done;
   return durable_files::replace(layout.first_wal(), placeholder_wal());
 }
 
 Status stamp_store(const MemberLayout& layout, const store::DataDirs& place) {
   const std::string store = place.store().data;
-  const std::string id = new_stamp_id();
+  const std::string id = fmt::format("{:016x}", recovery::system_context().token);
   const auto write = [&](const std::string& directory, const std::string& rest) {
     return durable_files::replace(stamp_file(directory),
                                   fmt::format("{}\n{} {} {}\n", stamp_line({id}), kLogsWord, id, rest));

@@ -26,7 +26,6 @@ inline constexpr const char* kLayoutId = "layout-2";
 etcd_entry::MemberStamp stamp_in(const std::string& path);
 etcd_entry::MemberStamp stamp_of_store(const std::string& store);
 std::string stamp_line(const etcd_entry::MemberStamp& stamp);
-std::string new_stamp_id();
 
 // The paths of etcd's log files, or of our placeholder.
 std::vector<std::string> wal_files_in(const std::string& directory);
@@ -34,9 +33,8 @@ std::vector<std::string> wal_files_in(const std::string& directory);
 // Fails if a file is unreadable, which must not count as removed, or if a later release wrote the layout.
 Result<etcd_entry::MemberFindings> inspect_member(const etcd_entry::MemberLayout& layout);
 
-// Completes snap and wal in `member`, with this stamp. The database of a restore is kept under another name.
-Status stamp_member(const etcd_entry::MemberLayout& layout,
-                    const etcd_entry::MemberStamp& stamp = {kLayoutId});
+// Completes snap and wal in `member`, with kLayoutId. The database of a restore is kept under another name.
+Status stamp_member(const etcd_entry::MemberLayout& layout);
 
 // Requires: the store is open.
 Status stamp_store(const etcd_entry::MemberLayout& layout, const store::DataDirs& place);
