@@ -31,7 +31,7 @@ constexpr auto kApacheBareOptions = std::to_array<std::string_view>({
 
 bool is_paddocks_own(std::string_view key) {
   if (key.starts_with("paddock.") || key == "sessionSecretFile") return true;
-  if (key.ends_with(".keyLocation") || key.ends_with(".legacyRules")) return true;
+  if (key.ends_with(".keyLocation")) return true;
   return key.starts_with("metricsProvider.ssl.") &&
          (key.ends_with(".crl") || key.ends_with(".ocsp") || key.ends_with(".passwordPath"));
 }

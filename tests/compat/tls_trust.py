@@ -1,10 +1,5 @@
 #!/usr/bin/env python3
-"""What release 0.3.0 trusted and Apache ZooKeeper does not: --check names it, and the line that it prints trusts it again.
-
-  tls_trust.py SERVER [--previous PADDOCKD] [--directory DIR] [test names]
-
-With --previous, the rolling upgrade starts from that program.
-"""
+"""Whom the ports trust, and what --check says of a CA that they do not: tls_trust.py SERVER [--directory DIR] [test names]"""
 import functools
 import re
 import subprocess
@@ -26,6 +21,8 @@ from harness.servers import free_port
 from harness.tls import TlsSession
 from harness.wire import Closed
 
+NO_STORE = "trustStore.location: it is not set, so no client certificate is accepted"
+
 
 def check(server):
     """The exit code and the output of --check, by the program under test."""
@@ -38,8 +35,10 @@ def check(server):
     return done.returncode, done.stdout + done.stderr
 
 
-def advised_lines(output):
-    return dict(re.findall(r"add (\S+)=(\S+)$", output, re.MULTILINE))
+def import_ca(store, keys):
+    run(*jdk_tool("keytool"), "-importcert", "-noprompt", "-alias", keys.ca.parent.name, "-file", keys.ca,
+        "-keystore", store, "-storepass", PASSWORD)
+    return store
 
 
 def merge_keys(store, other):
@@ -63,11 +62,6 @@ class Trust(ServerCase):
         self.secure = ("127.0.0.1", free_port())
         self.port = {"secureClientPort": self.secure[1], "secureClientPortAddress": "127.0.0.1"}
 
-    def store_that_trusts_clients(self):
-        store = self.company.pkcs12("server")
-        run(*jdk_tool("keytool"), "-importcert", "-noprompt", "-file", self.clients.ca, "-keystore", store, "-storepass", PASSWORD)
-        return store
-
     def is_admitted(self, issuer, name):
         context = self.company.context()
         context.load_cert_chain(issuer.store(name))
@@ -77,30 +71,32 @@ class Trust(ServerCase):
             return False
         return True
 
-    def assert_advice_admits_other_team(self, server, pattern):
+    def assert_other_team_is_refused(self, server, pattern):
         code, output = check(server)
         self.assertEqual(code, 0, output)
         self.assertRegex(output, f"(?m)^advice: {pattern}")
         server.start().wait_logged(pattern)
         self.assertFalse(self.is_admitted(self.company, "other"))
         server.kill()
-        server.settings |= advised_lines(output)
-        self.assertNotRegex(check(server)[1], "no longer trusted|without effect")
+
+    def test_the_ca_of_the_own_key_is_trusted_only_after_its_import(self):
+        store = import_ca(self.company.pkcs12("server"), self.clients)
+        server = self.make_server(self.port | one_store("ssl.", store) | {"ssl.trustStore.legacyRules": "true"})
+        self.assertIn("ssl.trustStore.legacyRules: unknown, and without effect", check(server)[1])
+        self.assert_other_team_is_refused(server, "ssl.trustStore.location: .*: CN=Company is not trusted.*keytool -importcert")
+        import_ca(store, self.company)
+        self.assertNotIn("is not trusted", check(server)[1])
         server.start()
         self.assertTrue(self.is_admitted(self.company, "other"))
-
-    def test_the_ca_of_the_own_key_is_trusted_only_with_the_advised_line(self):
-        server = self.make_server(self.port | one_store("ssl.", self.store_that_trusts_clients()))
-        self.assert_advice_admits_other_team(server, "ssl.trustStore.location: .*: CN=Company is no longer trusted")
         self.assertTrue(self.is_admitted(self.clients, "application"))
 
-    def test_the_cas_of_the_system_are_trusted_only_with_the_advised_line(self):
+    def test_the_cas_of_the_system_are_not_trusted(self):
         server = self.make_server(self.port | {"ssl.keyStore.location": self.company.store("server")},
                                   environment={"SSL_CERT_FILE": str(self.company.ca)})
         server.settings |= {"clientPort": None, "clientPortAddress": None}
-        self.assertRegex(check(server)[1], r"\(CN=Company\) are no longer trusted; .*\ninvalid configuration")
+        self.assertRegex(check(server)[1], f"ssl.{NO_STORE}.*\ninvalid configuration")
         server.settings |= {"clientPort": server.port, "clientPortAddress": "127.0.0.1"}
-        self.assert_advice_admits_other_team(server, r"ssl.trustStore.location: .*\(CN=Company\) are no longer trusted")
+        self.assert_other_team_is_refused(server, f"ssl.{NO_STORE}")
 
     def test_the_admin_and_metrics_ports_do_not_trust_the_cas_of_the_system_either(self):
         key = self.company.store("server")
@@ -108,44 +104,29 @@ class Trust(ServerCase):
                     "ssl.quorum.keyStore.location": key, "metricsProvider.ssl.keyStore.location": key, "metricsProvider.httpsPort": 7001,
                     "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"}
         _, output = check(self.make_server(settings, environment={"SSL_CERT_FILE": str(self.company.ca)}))
-        self.assertEqual(advised_lines(output), {f"{group}.trustStore.location": str(self.company.ca)
-                                                 for group in ("ssl.quorum", "metricsProvider.ssl")})
+        self.assertCountEqual(re.findall(rf"advice: (\S+)\.{NO_STORE}", output), ("ssl.quorum", "metricsProvider.ssl"))
 
-    def make_ensemble(self, store, program):
-        ensemble = Ensemble(self.directory, [program] * 3, {"sslQuorum": "true"} | one_store("ssl.quorum.", store))
+    def make_ensemble(self, store):
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, {"sslQuorum": "true"} | one_store("ssl.quorum.", store))
         self.addCleanup(ensemble.kill)
         return ensemble
 
     def test_a_peer_store_without_a_trusted_entry_stops_the_start(self):
-        member = self.make_ensemble(self.company.pkcs12("server"), cases.options.server)[1]
+        store = self.company.pkcs12("server")
+        member = self.make_ensemble(store)[1]
         code, output = check(member)
         self.assertEqual(code, 2)
-        self.assertIn("CN=Company is no longer trusted", output)
+        self.assertIn("CN=Company is not trusted", output)
         self.assertEqual(member.start().wait(60), 1)
-        self.assertIn("ssl.quorum.trustStore.legacyRules=true", member.log_tail())
-        member.settings |= advised_lines(output)
+        self.assertIn("keytool -importcert", member.log_tail())
+        import_ca(store, self.company)
         self.assertEqual(check(member)[0], 0)
-
-    def test_the_advised_line_keeps_an_ensemble_whole_in_a_rolling_upgrade(self):
-        ensemble = self.make_ensemble(self.store_that_trusts_clients(), cases.options.previous or cases.options.server)
-        _, output = check(ensemble[1])
-        self.assertRegex(output, "(?m)^advice: ssl.quorum.trustStore.location: .*: CN=Company is no longer trusted")
-        self.assertRegex(output, "(?m)^critical: ssl.quorum.trustStore.location: this server's own certificate")
-        for member in ensemble:
-            member.settings |= advised_lines(output)
-        self.assertNotRegex(check(ensemble[1])[1], "no longer trusted")
-        ensemble.start()
-        for number in 1, 2, 3:
-            ensemble[number].terminate()
-            ensemble.replace(number, cases.options.server, fresh=False)
-            ensemble.start()
-            write(ensemble[number], f"/after-{number}")
 
     def test_peers_use_the_keys_of_one_store_by_their_purpose(self):
         for name in "client", "server":
             self.company.issue(name, f"/CN={name}", extensions=f"extendedKeyUsage={name}Auth")
         store = merge_keys(self.company.pkcs12("client"), self.company.pkcs12("server"))
-        ensemble = self.make_ensemble(store, cases.options.server)
+        ensemble = self.make_ensemble(store)
         for member in ensemble:
             member.settings["ssl.quorum.trustStore.location"] = self.company.ca
         write(ensemble.start()[1], "/whole")
@@ -198,5 +179,4 @@ class Trust(ServerCase):
 
 
 if __name__ == "__main__":
-    cases.parse(("--previous", {}))
-    cases.run()
+    cases.main()

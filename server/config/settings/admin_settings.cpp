@@ -59,7 +59,6 @@ Status set_tls(const config::Config& config, http::HttpPort& port) {
   if (tls->outgoing && !tls->outgoing->trusted.location.empty()) {
     tls->trusted = tls->outgoing->trusted;
     tls->trust_store = "trustStore";
-    tls->has_legacy_rules = tls->outgoing->has_legacy_rules;
   }
   tls->trusts_key_entries = true;
   tls->outgoing.reset();

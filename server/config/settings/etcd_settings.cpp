@@ -58,8 +58,6 @@ Result<net::TlsOptions> etcd_tls_options(const config::Config& config) {
   tls->ignores_key_usage = config.flag("paddock.etcd.ignoreKeyUsage");
   if (!own->keys.location.empty()) tls->keys = own->keys;
   if (!own->trusted.location.empty()) tls->trusted = own->trusted;
-  // The messages of this port may name the key of either group.
-  tls->has_legacy_rules = own->has_legacy_rules || (own->trusted.location.empty() && tls->has_legacy_rules);
   if (!own->keys.location.empty() || !own->trusted.location.empty()) {
     tls->prefix = kEtcdStores;
     tls->trust_store = own->trust_store;

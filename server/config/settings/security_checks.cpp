@@ -235,9 +235,7 @@ class SecurityChecks {
     for (const std::string store : {"keyStore.", "trustStore."}) {
       const std::string group = kEtcdTlsGroup + store;
       if (asks(group + "location")) continue;
-      Keys keys = tls_keys(group);
-      std::erase(keys, group + "legacyRules");  // it applies to the client port's store then
-      report(keys, fmt::format("because {}location is not set", group));
+      report(tls_keys(group), fmt::format("because {}location is not set", group));
     }
   }
 

@@ -80,11 +80,10 @@ class Reader {
     if (!has_keys && !has_trust) return;
     const std::string key_store = has_keys ? "client.keyStore" : "keyStore";
     options.outgoing = net::TlsOptions::Outgoing{has_keys ? file(key_store) : options.keys, options.trusted,
-                                                 key_store, prefix_ == kQuorumTls, options.has_legacy_rules};
+                                                 key_store, prefix_ == kQuorumTls};
     if (!has_trust) return;
     options.trust_store = "server.trustStore";
     options.trusted = file(options.trust_store);
-    options.has_legacy_rules = flag("server.trustStore.legacyRules");
   }
 
   // enabledProtocols lists the versions, and protocol names the newest. ZooKeeper's client port ignores that.
@@ -120,7 +119,6 @@ Result<net::TlsOptions> tls_options(const config::Config& config, const std::str
     reader.refuse("keyStore.keyLocation", "set " + prefix + "keyStore.location to the key's certificate");
   }
   options.trusted = reader.file("trustStore");
-  options.has_legacy_rules = reader.flag("trustStore.legacyRules");
   options.trusts_key_entries = prefix == kMetricsTls;
   if (clients || quorum) reader.separate_directions(options);
   options.peer_certificate = reader.peer_certificate();

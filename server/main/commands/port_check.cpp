@@ -131,13 +131,12 @@ Result<std::string> check_ports(const Settings& settings) {
       continue;
     const auto context = net::TlsContext::load(*port.tls);
     if (!context) return context.fault();
-    const auto add = [&advice](const char* level, const std::string& text) {
-      const std::string line = fmt::format("{}: {}\n", level, text);
+    const auto add = [&advice](const std::string& text) {
+      const std::string line = fmt::format("advice: {}\n", text);
       if (!text.empty() && advice.find(line) == std::string::npos) advice += line;
     };
-    add("advice", (*context)->outgoing_failure());
-    for (const std::string& notice : (*context)->notices()) add("advice", notice);
-    add("critical", (*context)->upgrade_risk());
+    add((*context)->outgoing_failure());
+    for (const std::string& notice : (*context)->notices()) add(notice);
     for (const net::CertificateEnd& end : (*context)->ends(*port.tls)) {
       const auto is_same = [&end](const reports::CertificateReport& known) {
         return known.store == end.setting && known.subject == end.subject;

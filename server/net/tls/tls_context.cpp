@@ -195,29 +195,10 @@ Status TlsContext::load_contexts(const TlsOptions& options) {
   return ok_status();
 }
 
-bool TlsContext::accepts_itself() const {
-  return accept_each_other(get(TlsSession::Side::verifying_client), get());
-}
-
 Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsOptions& options) {
   auto context = std::make_shared<TlsContext>();
   if (auto loaded = context->load_contexts(options); !loaded) return loaded.fault();
   if (auto able = check_negotiation(context->get(), options); !able) return able.fault();
-  // The other servers probably have certificates like this one's. That is not certain, so the start goes on.
-  if (options.is_for_peers && !context->accepts_itself()) {
-    TlsOptions legacy = options;
-    legacy.has_legacy_rules = true;
-    if (legacy.outgoing) legacy.outgoing->has_legacy_rules = true;
-    if (TlsContext earlier; earlier.load_contexts(legacy) && earlier.accepts_itself()) {
-      const std::string line = legacy_rules_line(options);
-      const std::string outgoing_line = legacy_rules_line(options.for_outgoing());
-      context->upgrade_risk_ = fmt::format(
-          "{}{}.location: this server's own certificate is no longer trusted, so it cannot join servers that "
-          "have similar "
-          "ones; before you restart any server, add {}",
-          options.prefix, options.trust_store, line == outgoing_line ? line : line + " and " + outgoing_line);
-    }
-  }
   return std::shared_ptr<const TlsContext>(std::move(context));
 }
 
@@ -294,7 +275,6 @@ void TlsContexts::look() {
 
 void TlsContexts::log_notices() {
   for (const std::string& notice : current_->notices()) remark_(notice);
-  if (!current_->upgrade_risk().empty()) remark_(current_->upgrade_risk());
 }
 
 // Runs again when a certificate expires, because another key of the store may then take its place.

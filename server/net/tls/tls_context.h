@@ -36,21 +36,17 @@ class TlsContext {
   const std::string& outgoing_failure() const { return outgoing_failure_; }
   // Settings that work, but not as their author may expect: one sentence each, with the setting and a remedy.
   const std::vector<std::string>& notices() const { return notices_; }
-  // Why servers with these stores accept each other in release 0.3.0, but not in this one. Empty otherwise.
-  const std::string& upgrade_risk() const { return upgrade_risk_; }
   // Both cover the stores of both directions. `options`: those of load().
   std::vector<CertificateEnd> ends(const TlsOptions& options) const;
   std::vector<std::string> remarks(const TlsOptions& options) const;
 
  private:
   Status load_contexts(const TlsOptions& options);
-  bool accepts_itself() const;
 
   certs::SslContextPtr incoming_;
   certs::SslContextPtr outgoing_;  // null: incoming_ serves both directions
   std::string outgoing_failure_;
   std::vector<std::string> notices_;
-  std::string upgrade_risk_;
 };
 
 class TlsContexts : public std::enable_shared_from_this<TlsContexts> {

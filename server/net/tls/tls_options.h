@@ -18,7 +18,6 @@ struct TlsOptions {
     certs::KeyFile trusted;
     std::string key_store;    // the name of its setting
     bool is_required = true;  // false: the port works without them
-    bool has_legacy_rules = false;
   };
 
   std::string prefix = "ssl.";  // of the settings, for faults
@@ -26,7 +25,6 @@ struct TlsOptions {
   certs::KeyFile trusted;           // trust_anchors.h says what an empty location means
   bool is_for_peers = false;        // the server also opens connections with these options
   bool needs_trust_store = false;   // without one, no client could use the server at all
-  bool has_legacy_rules = false;    // whoever release 0.3.0 trusted with this store is trusted
   bool trusts_key_entries = false;  // also the certificates of the trust store's keys, as Jetty does
   // The names of their settings, after the prefix.
   std::string key_store = "keyStore";
@@ -59,7 +57,6 @@ struct TlsOptions {
     options.trusted = outgoing->trusted;
     options.key_store = outgoing->key_store;
     options.trust_store = "trustStore";
-    options.has_legacy_rules = outgoing->has_legacy_rules;
     if (!is_for_peers) options.peer_certificate = PeerCertificate::ignored;
     options.outgoing.reset();
     return options;

@@ -56,12 +56,4 @@ Status can_negotiate(SSL_CTX* server) {
   return Fault{reason};
 }
 
-bool accept_each_other(SSL_CTX* client, SSL_CTX* server) {
-  const certs::SslPtr dialling(SSL_new(client));
-  const certs::SslPtr served(SSL_new(server));
-  if (dialling) SSL_set_verify(dialling.get(), SSL_VERIFY_PEER, nullptr);
-  run_handshake(dialling.get(), served.get());
-  return SSL_is_init_finished(dialling.get()) == 1 && SSL_is_init_finished(served.get()) == 1;
-}
-
 }  // namespace paddock::net

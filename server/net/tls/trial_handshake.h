@@ -12,7 +12,4 @@ namespace paddock::net {
 // other. A fault has OpenSSL's reason.
 Status can_negotiate(SSL_CTX* server);
 
-// Whether the two contexts accept each other's certificates.
-bool accept_each_other(SSL_CTX* client, SSL_CTX* server);
-
 }  // namespace paddock::net

@@ -3,8 +3,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstdlib>
-#include <filesystem>
 #include <memory>
 #include <utility>
 
@@ -16,8 +14,6 @@
 
 namespace paddock::net {
 namespace {
-
-constexpr size_t kNamedSystemCas = 5;
 
 using CertificateList = std::vector<X509*>;
 
@@ -58,29 +54,9 @@ void verify_with(SSL_CTX* context) {
 
 // --- Without a trust store
 
-std::string system_ca_file() {
-  if (const char* const chosen = std::getenv(X509_get_default_cert_file_env())) return chosen;
-  for (const char* file : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"}) {
-    std::error_code unknown;
-    if (std::filesystem::exists(file, unknown)) return file;
-  }
-  return X509_get_default_cert_file();
-}
-
 std::string describe_missing_store(const TlsOptions& options) {
-  const std::string setting = trust_store_setting(options);
-  std::string text =
-      setting +
-      ": it is not set, so no client certificate is accepted, as in ZooKeeper; set it to your clients' CA";
-  const std::string file = system_ca_file();
-  const auto system = certs::load_trusted({file, "", ""}, setting);
-  if (!system) return text;
-  std::vector<std::string> names;
-  for (size_t i = 0; i < std::min(system->size(), kNamedSystemCas); ++i)
-    names.push_back(subject_name((*system)[i].get()));
-  if (system->size() > names.size()) names.push_back(fmt::format("{} more", system->size() - names.size()));
-  return fmt::format("{}. The system's CAs ({}) are no longer trusted; to trust them again, add {}={}", text,
-                     fmt::join(names, "; "), setting, file);
+  return trust_store_setting(options) +
+         ": it is not set, so no client certificate is accepted, as in ZooKeeper; set it to your clients' CA";
 }
 
 // A Java client sends a certificate unless the server names other CAs. With clientAuth=want, ZooKeeper names
@@ -120,13 +96,14 @@ std::vector<std::string> describe_distrusted(const certs::TrustStore& store, con
     };
     const char* reason = nullptr;
     if (!has_certificate(anchors, certificate)) {
-      if (is_ca || std::ranges::none_of(all, is_issuer)) reason = "it is not a trusted entry of the store";
+      if (is_ca || std::ranges::none_of(all, is_issuer))
+        reason = "it is not a trusted entry of the store; to trust it, add it with keytool -importcert";
     } else if (is_ca && !options.ignores_key_usage && !certs::may_issue_in_java(certificate)) {
-      reason = "it lacks basicConstraints=CA:true, or has a curve that Java does not support";
+      reason = "it lacks basicConstraints=CA:true, or has a curve that Java does not support; replace it";
     }
     if (reason != nullptr)
-      sentences.push_back(fmt::format("{} is no longer trusted, as in ZooKeeper, because {}",
-                                      subject_name(certificate), reason));
+      sentences.push_back(
+          fmt::format("{} is not trusted, as in ZooKeeper, because {}", subject_name(certificate), reason));
   }
   return sentences;
 }
@@ -137,7 +114,6 @@ Status trust_store(SSL_CTX* context, const TlsOptions& options, std::vector<std:
   CertificateList anchors;
   add_certificates(anchors, store->trusted);
   if (options.trusts_key_entries) add_certificates(anchors, store->of_keys);
-  if (options.has_legacy_rules) add_certificates(anchors, store->unmarked);
   for (X509* const each : anchors) {
     X509_STORE_add_cert(SSL_CTX_get_cert_store(context), each);
     SSL_CTX_add_client_CA(context, each);
@@ -146,28 +122,17 @@ Status trust_store(SSL_CTX* context, const TlsOptions& options, std::vector<std:
   if (!verifies_certificates(options)) return ok_status();
 
   const std::string place = fmt::format("{}: {}", trust_store_setting(options), options.trusted.location);
-  const auto lost =
-      options.has_legacy_rules ? std::vector<std::string>() : describe_distrusted(*store, anchors, options);
-  if (anchors.empty() && lost.empty())
+  const auto distrusted = describe_distrusted(*store, anchors, options);
+  if (anchors.empty() && distrusted.empty())
     return make_fault("{}: it holds no certificate that is trusted; add the CA with keytool -importcert",
                       place);
-  if (anchors.empty()) {
-    return make_fault(
-        "{}: it has no trusted entry. {}. Add your CA with keytool -importcert, or to trust them again, add "
-        "{}",
-        place, fmt::join(lost, ". "), legacy_rules_line(options));
-  }
-  for (const std::string& sentence : lost)
-    notices.push_back(
-        fmt::format("{}: {}; to trust it again, add {}", place, sentence, legacy_rules_line(options)));
+  if (anchors.empty())
+    return make_fault("{}: it has no trusted entry. {}", place, fmt::join(distrusted, ". "));
+  for (const std::string& sentence : distrusted) notices.push_back(fmt::format("{}: {}", place, sentence));
   return ok_status();
 }
 
 }  // namespace
-
-std::string legacy_rules_line(const TlsOptions& options) {
-  return options.prefix + options.trust_store + ".legacyRules=true";
-}
 
 Status set_trust(SSL_CTX* context, const TlsOptions& options, std::vector<std::string>& notices) {
   if (options.trusts_anyone) {
@@ -176,7 +141,7 @@ Status set_trust(SSL_CTX* context, const TlsOptions& options, std::vector<std::s
   }
   verify_with<verify_as_openssl>(context);
   if (options.ignores_key_usage && !options.strict) check_purposes_as_go(context);
-  if (!options.ignores_key_usage && !options.has_legacy_rules) certs::refuse_as_java(context);
+  if (!options.ignores_key_usage) certs::refuse_as_java(context);
   if (options.trusted.location.empty()) return trust_without_store(context, options, notices);
   if (!options.strict) verify_with<certs::verify_as_java>(context);
   return trust_store(context, options, notices);

@@ -12,11 +12,8 @@
 
 namespace paddock::net {
 
-// Adds a sentence to `notices` for each CA that release 0.3.0 trusted and this one does not, with the line
-// that trusts it again. It is a fault if the port verifies certificates and its trust store trusts none.
+// Adds a sentence to `notices` for each CA that is in the trust store but is not trusted, with a remedy. It
+// is a fault if the port verifies certificates and its trust store trusts none.
 Status set_trust(SSL_CTX* context, const TlsOptions& options, std::vector<std::string>& notices);
-
-// The line for zoo.cfg that restores the rules of release 0.3.0 for this trust store.
-std::string legacy_rules_line(const TlsOptions& options);
 
 }  // namespace paddock::net
