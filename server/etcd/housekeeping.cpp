@@ -32,7 +32,7 @@ bool Housekeeping::leads() const {
 }
 
 void Housekeeping::state_changed() {
-  is_backing_off_ = is_refused_ = are_alarms_refused_ = has_announced_ = false;
+  is_backing_off_ = is_refused_ = false;
   if (!leads()) {
     store_.leases().stop_leading();
     expiry_round_ = 0;
@@ -52,8 +52,6 @@ bool Housekeeping::wants_to_be_listed() const {
   if (listed == urls.end() && own_role(host_) == MemberRole::removed) return false;
   if (listed == urls.end() || listed->second != options.client_url || store_.header().cluster_id == 0)
     return true;
-  // A leader of an earlier version accepts the details without storing them, so each leader is asked once.
-  if (has_announced_) return false;
   const auto& all = store_.header().member_details;
   const auto details = all.find(server.self.value);
   if (details == all.end()) return !options.name.empty() || !options.further_client_urls.empty();
@@ -75,8 +73,6 @@ void Housekeeping::work() {
 
 void Housekeeping::request_ended(replica::Ticket ticket, ErrorCode code) {
   if (ticket == announce_ && code != ErrorCode::ok && code != kRefusalNotReady) is_refused_ = true;
-  if (ticket == announce_ && code == ErrorCode::ok) has_announced_ = true;
-  if (ticket == alarm_ && code == ErrorCode::unimplemented) are_alarms_refused_ = true;
   for (replica::Ticket* own : {&alarm_, &announce_, &sweep_, &clock_, &compaction_}) {
     if (*own != ticket) continue;
     *own = 0;
@@ -190,10 +186,8 @@ std::optional<Housekeeping::AlarmChange> Housekeeping::due_alarm() const {
   const std::vector<Alarm>& alarms = store_.header().alarms;
   if (alarms.empty() && !is_near_memory_limit_) return std::nullopt;
   const replica::ServerState& server = host_.replica().server();
-  if (alarm_ != 0 || is_backing_off_ || are_alarms_refused_ || !server.can_submit || !store_.is_ready() ||
-      !store_.has_root()) {
+  if (alarm_ != 0 || is_backing_off_ || !server.can_submit || !store_.is_ready() || !store_.has_root())
     return std::nullopt;
-  }
   const uint64_t self = member_id_of(server.self);
   bool raises = is_near_memory_limit_ && is_voter(self);
   for (const Alarm& alarm : alarms) {

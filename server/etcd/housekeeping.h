@@ -70,8 +70,6 @@ class Housekeeping {
   bool is_backing_off_ = false;   // until the next tick, after a refusal
   bool is_expiry_paced_ = false;  // likewise, after the refusal of an expiry
   bool is_refused_ = false;
-  bool has_announced_ = false;       // to the current leader
-  bool are_alarms_refused_ = false;  // by a leader of an earlier version
   MemoryUse memory_;
   bool is_near_memory_limit_ = false;
   Instant last_without_quota_alarm_;
