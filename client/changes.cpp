@@ -106,9 +106,7 @@ struct ChangeStream::State : std::enable_shared_from_this<ChangeStream::State> {
     if (view.err == ErrorCode::connection_loss) {
       has_news = true;
     } else if (!view) {
-      // An earlier version does not know the task.
-      const bool is_unknown = view.err == ErrorCode::bad_arguments;
-      return fail(is_unknown ? ErrorCode::unimplemented : view.err);
+      return fail(view.err);
     } else if (view.value.reach == PastReach::not_kept) {
       return fail(ErrorCode::unimplemented);
     } else if (view.value.reach == PastReach::ahead) {
@@ -130,8 +128,6 @@ struct ChangeStream::State : std::enable_shared_from_this<ChangeStream::State> {
   }
 
   void take_changes(PastView& view) {
-    // An earlier server ignores `skip` and sends the whole transaction.
-    if (view.details.first_zxid == 0) partial.clear();
     std::move(view.changes.begin(), view.changes.end(), std::back_inserter(partial));
     skip = view.details.partial_changes;
     at = {view.zxid, 0};

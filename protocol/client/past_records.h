@@ -29,7 +29,6 @@ enum class PastTask : int32_t {
   // many of the first paths as fit with all their children, and has a node without data for each. If not even
   // the first one fits it has none: `children` tells of that one in pages.
   families = 6,
-  // Earlier servers reject the following tasks with ErrorCode::bad_arguments.
   // Resolves the point to a zxid and reports the reach of the history. Reads no node.
   locate = 7,
   // The changes at and below the first of `paths`, newest first. With `more`, the answer's `zxid` is the
@@ -40,6 +39,7 @@ enum class PastTask : int32_t {
   // The ACLs with which nodes at `paths` were deleted after `at_zxid`, as far as the history reaches. Each is
   // the `before` of a change, of which only the path is set besides. It is hidden if it does not let the client
   // read. Left out are repetitions, ephemeral nodes, and ACLs that let everybody read.
+  // Release 0.8.0 rejects this task with ErrorCode::bad_arguments.
   last_acls = 10,
 };
 

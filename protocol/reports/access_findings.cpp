@@ -40,9 +40,6 @@ std::string expiry_text(const ServerReport::CertificateExpiry& certificate) {
 
 void check_certificates(const ServerReport& report, const ServerFindings& out) {
   std::vector<CertificateReport> expiring = report.ports.certificates;
-  // An earlier version reports only the one that expires first.
-  if (expiring.empty() && report.certificate)
-    expiring.push_back({report.certificate->store, "", report.certificate->seconds_left});
   std::erase_if(expiring, [](const auto& one) { return one.seconds_left >= kCertificateWarningSeconds; });
   for (const auto& [store, subject, seconds] : expiring) {
     const std::string when = seconds < 0 ? "has expired" : "expires in " + duration_text(seconds * 1000);

@@ -160,7 +160,7 @@ Result<Response> send_request(const std::string& data_dir, const Request& reques
     if (std::chrono::steady_clock::now() >= deadline && owned_files::remove(path) == 0) {
       return make_fault(
           "The server that uses {} has not taken the request, and nothing was changed. If it is still "
-          "starting, repeat the command later. If it runs release 0.3.0 or earlier, stop it first",
+          "starting, repeat the command later",
           data_dir);
     }
     std::this_thread::sleep_for(kTakePause);

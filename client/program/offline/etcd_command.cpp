@@ -16,6 +16,7 @@
 #include "client/program/shell/ensemble/attendance.h"
 #include "client/program/shell/input/interrupt.h"
 #include "client/program/shell/output/progress.h"
+#include "protocol/base/text.h"
 #include "protocol/jute/codec.h"
 
 namespace paddock::client::tools {
@@ -33,10 +34,6 @@ constexpr size_t kImportBatchBytes = 256 << 10;
 constexpr size_t kImportBatchRecords = 1000;
 constexpr int kImportAttempts = 5;
 constexpr auto kImportPatience = std::chrono::seconds(60);
-
-std::string counted(int64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
 
 class EtcdImport {
  public:
@@ -237,11 +234,8 @@ class EtcdImport {
       error_ = answer.err;
       return false;
     }
-    // An earlier version reports an unknown command in JSON.
-    const auto reply =
-        answer.value.starts_with('{') ? std::nullopt : jute::decoded<ImportReply>(answer.value);
-    if (!reply)
-      return note(ImportReply::refused, server_->name() + " runs a version of Paddock that cannot import");
+    const auto reply = jute::decoded<ImportReply>(answer.value);
+    if (!reply) return note(ImportReply::refused, server_->name() + " has sent an invalid response");
     if (step == ImportRequest::status && reply->outcome != ImportReply::interrupted) {
       status_ = *reply;
       status_.message = "";

@@ -63,8 +63,7 @@ ErrorCode UndoLink::attempt(const std::string& request) {
     Outcome<std::string> answer = server_->inquire(etcd_snapshot::kUndoCommand, jute::encoded(fragment));
     if (!answer) return answer.err;
     reply_bytes_ = std::move(answer.value);
-    // An earlier version reports an unknown command in JSON.
-    auto decoded = reply_bytes_.starts_with('{') ? std::nullopt : jute::decoded<UndoReply>(reply_bytes_);
+    auto decoded = jute::decoded<UndoReply>(reply_bytes_);
     if (!decoded) return ErrorCode::unimplemented;
     reply_ = std::move(*decoded);
     fragment_bytes_ = static_cast<size_t>(std::max<int64_t>(reply_.max_fragment_bytes, 512));

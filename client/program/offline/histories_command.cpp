@@ -243,9 +243,7 @@ ExitCode recover_local(Shell& shell, const Arguments& arguments, int64_t bump) {
     if (held.data_dir.empty()) {
       if (!held.trouble.empty()) continue;
       return shell.fail(ExitCode::refused,
-                        fmt::format("Nothing was changed, because {} has a leader. If it runs release 0.3.0 or "
-                                    "earlier, stop it and name its DATADIR",
-                                    held.where));
+                        fmt::format("Nothing was changed, because {} has a leader", held.where));
     }
     recovery::keep_owners({held.data_dir});
     const auto is_running = recovery::is_server_running(held.data_dir);

@@ -179,7 +179,7 @@ TEST_CASE("a full disk, a certificate and a short history are found, and none of
   Ensemble ensemble(3);
   ensemble[1].disk_free = 2;
   ensemble[1].disk_size = 100;
-  ensemble[2].certificate = {int64_t{5} * 86400, "ssl.keyStore"};
+  ensemble[2].ports.certificates = {{"ssl.keyStore", "", int64_t{5} * 86400}};
   ensemble[3].history = {int64_t{65} * 60'000, "size"};
   CHECK(ensemble.summary() == "Server 1 (zk1) has only 2 % of its disk free.");
   CHECK(ensemble.notes(2) == Notes{"certificate expires in 5 days"});

@@ -53,14 +53,9 @@ std::string_view acl_advice(ErrorCode err, const std::vector<OwnedAcl>& acl) {
 std::string_view create_advice(ErrorCode err, const TxnOp& operation) {
   const CreateMode mode = operation.create.mode;
   const bool has_ttl = mode == CreateMode::persistent_ttl || mode == CreateMode::persistent_sequential_ttl;
-  const bool is_ephemeral = mode == CreateMode::ephemeral || mode == CreateMode::ephemeral_sequential;
   if (operation.type != OpCode::create) return {};
   if (err == ErrorCode::unimplemented && has_ttl) {
     return "TTL nodes are disabled; set extendedTypesEnabled=true on every server";
-  }
-  if (err == ErrorCode::quota_exceeded && is_ephemeral) {
-    return "a quota, or up to 0.3.0 paddock.maxEphemeralsPerSession or "
-           "paddock.maxEphemeralPathBytesPerSession";
   }
   if (err != ErrorCode::bad_arguments) return acl_advice(err, operation.create.acl);
   if (!is_valid_path(operation.path + (is_sequential(mode) ? "1" : ""))) {

@@ -22,6 +22,7 @@
 #include "client/program/shell/trees/etcd_paths.h"
 #include "client/program/shell/trees/subtree.h"
 #include "client/program/shell/trees/zk_past.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -31,9 +32,8 @@ constexpr size_t kChangesAmongHidden = 10'000;
 // So much equal text is shown around a difference.
 constexpr size_t kContext = 16;
 constexpr size_t kTextShown = 200;
-// The search for the newest changes takes so much of a node's data, and of all nodes of one question.
-constexpr size_t kDataBytes = 64 << 10;
-constexpr size_t kAllDataBytes = 4 << 20;
+// The search for the newest changes takes so much of a node's data.
+constexpr int32_t kDataBytes = 64 << 10;
 
 // Text in quotes, which stays on its line.
 std::string quoted(std::string_view text) {
@@ -132,28 +132,10 @@ std::vector<std::string> present_paths(Shell& shell, const std::string& root) {
           client.children(level[i], false, std::move(done));
         });
     for (size_t i = 0; i < level.size(); ++i) {
-      for (const std::string& name : answers[i].value.names) paths.push_back(join_path(level[i], name));
+      for (const std::string& name : answers[i].value.names) paths.push_back(child_path(level[i], name));
     }
   }
   return paths;
-}
-
-// Earlier versions of the server tell it of one node at a time, and look through the whole history for each.
-ExitCode known_paths_of_each(Shell& shell, const std::string& root, std::vector<std::string>& paths) {
-  paths = {root};
-  for (size_t i = 0; i < paths.size(); ++i) {
-    PastQuery query;
-    query.task = PastTask::names;
-    query.paths = {paths[i]};
-    PastView view;
-    do {
-      if (const ExitCode code = ask_past(shell, query, view); code != ExitCode::ok) return code;
-      for (const std::string& name : view.names) paths.push_back(join_path(query.paths.front(), name));
-      if (!view.names.empty()) query.after = view.names.back();
-      if (interrupt::requested()) return shell.interrupted();
-    } while (view.more);
-  }
-  return ExitCode::ok;
 }
 
 struct FoundChanges {
@@ -168,7 +150,7 @@ int32_t limit_of(size_t changes) {
 
 // Appends up to `most` of the newest changes that `query` selects.
 ExitCode read_changes(Shell& shell, PastQuery query, size_t most, FoundChanges& found) {
-  query.data_bytes = static_cast<int32_t>(std::min(kDataBytes, kAllDataBytes / query.paths.size()));
+  query.data_bytes = kDataBytes;
   Progress progress("read", 0);
   PastView& view = found.last;
   for (size_t count = 0; count < most; count += view.changes.size()) {
@@ -186,28 +168,6 @@ ExitCode read_changes(Shell& shell, PastQuery query, size_t most, FoundChanges& 
     if (interrupt::requested()) return shell.interrupted();
     if (!view.more) break;
   }
-  return ExitCode::ok;
-}
-
-ExitCode find_changes(Shell& shell, const std::string& path, bool is_recursive, size_t most,
-                      FoundChanges& found) {
-  PastQuery query;
-  query.task = PastTask::locate;
-  query.paths = {path};
-  // Earlier servers know neither this task nor `subtree`.
-  if (!is_recursive || try_past(shell, query).err != ErrorCode::bad_arguments) {
-    query.task = is_recursive ? PastTask::subtree : PastTask::changes;
-    return read_changes(shell, query, most, found);
-  }
-  std::vector<std::string> paths;
-  if (const ExitCode code = known_paths(shell, path, paths); code != ExitCode::ok) return code;
-  query.task = PastTask::changes;
-  for (size_t first = 0; first < paths.size(); first += query.paths.size()) {
-    query.paths = paths_at_once(paths, first);
-    if (const ExitCode code = read_changes(shell, query, most, found); code != ExitCode::ok) return code;
-  }
-  std::stable_sort(found.changes.begin(), found.changes.end(),
-                   [](const NodeChange& a, const NodeChange& b) { return a.zxid > b.zxid; });
   return ExitCode::ok;
 }
 
@@ -268,10 +228,11 @@ ExitCode list_changes(Shell& shell, const Arguments& arguments, const std::strin
   const auto most = arguments.count_of(kChangesFlag.name, kChangesShown);
   if (!most) return shell.wrong_usage(most.fault().message);
   if (*most == 0) return ExitCode::ok;
+  PastQuery query;
+  query.task = arguments.has(kBelowFlag.name) ? PastTask::subtree : PastTask::changes;
+  query.paths = {path};
   FoundChanges found;
-  if (const ExitCode code = find_changes(shell, path, arguments.has(kBelowFlag.name), *most, found);
-      code != ExitCode::ok)
-    return code;
+  if (const ExitCode code = read_changes(shell, query, *most, found); code != ExitCode::ok) return code;
   std::vector<NodeChange>& changes = found.changes;
   if (changes.size() > *most) changes.resize(*most);
   if (const ExitCode code = complete_data(shell, changes); code != ExitCode::ok) return code;
@@ -322,17 +283,13 @@ ExitCode known_paths(Shell& shell, const std::string& root, std::vector<std::str
     bool has_more = true;
     while (has_more) {
       if (interrupt::requested()) return shell.interrupted();
-      const auto view = try_past(shell, query);
-      if (view.err == ErrorCode::bad_arguments) return known_paths_of_each(shell, root, paths);
-      if (PastView told; !view || view.value.reach != PastReach::reached) {
-        if (const ExitCode code = ask_past(shell, query, told); code != ExitCode::ok) return code;
-        continue;  // it was for a moment only
-      }
-      for (const std::string& path : view.value.names) {
+      PastView view;
+      if (const ExitCode code = ask_past(shell, query, view); code != ExitCode::ok) return code;
+      for (const std::string& path : view.names) {
         if (known.insert(path).second) paths.push_back(path);
       }
-      if (!view.value.names.empty()) query.after = view.value.names.back();
-      has_more = view.value.more;
+      if (!view.names.empty()) query.after = view.names.back();
+      has_more = view.more;
     }
   }
   return ExitCode::ok;

@@ -63,8 +63,7 @@ std::string_view setting_advice(ErrorCode err) {
              "paddock.maxEphemeralsPerSession or a related limit; see `paddock health`, and "
              "event=limit_reached in the servers' logs";
     case ErrorCode::throttled_op:
-      return "the request has waited longer than throttled_op_wait_time, or a server of 0.3.0 or earlier has "
-             "reached paddock.maxMemoryMiB, paddock.diskReserveMiB or paddock.maxWatches";
+      return "the request has waited longer than throttled_op_wait_time";
     case ErrorCode::session_closed_require_auth:
       return "the server requires a login (enforce.auth.enabled); use --digest, --sasl, --kerberos or --jaas";
     default:

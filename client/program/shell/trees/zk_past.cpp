@@ -122,19 +122,17 @@ ExitCode list_past_children(Shell& shell, const PastPoint& point, std::vector<tr
     bytes.push_back(static_cast<size_t>(node.stat.num_children) * (node.path.size() + kUsualNameBytes));
     lists[node.path] = &children;
   }
-  bool knows_families = true;
   for (size_t first = 0; first < parents.size();) {
     if (interrupt::requested()) return shell.interrupted();
     size_t count = 0;
     for (size_t sum = 0; first + count < parents.size() && (sum += bytes[first + count]) <= kFamilyBytes;)
       ++count;
-    if (knows_families && count > 0) {
+    if (count > 0) {
       PastQuery query;
       query.task = PastTask::families;
       query.at = point;
       query.paths = paths_at_once(parents, first, count);
       const Outcome<PastView> view = try_past(shell, std::move(query));
-      knows_families = view.err != ErrorCode::bad_arguments;  // earlier servers do not
       for (const std::string& path : view.value.names) {
         const auto list = path.starts_with('/') ? lists.find(parent_path(path)) : lists.end();
         if (list == lists.end()) return shell.refuse(ErrorCode::marshalling_error, parents[first]);
@@ -224,12 +222,6 @@ ExitCode locate(Shell& shell, const PastPoint& point, PastView& view) {
   query.task = PastTask::locate;
   query.at = point;
   query.paths = {"/"};
-  const Outcome<PastView> found = try_past(shell, query);
-  if (found && found.value.reach == PastReach::reached) {
-    view = found.value;
-    return ExitCode::ok;
-  }
-  if (found.err == ErrorCode::bad_arguments) query.task = PastTask::nodes;  // for an earlier server
   return ask_past(shell, std::move(query), view);
 }
 
