@@ -8,7 +8,7 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app.kubernetes.io/name: paddock}
+    matchLabels: {app.kubernetes.io/name: paddock, app.kubernetes.io/component: paddock}
 ---
 apiVersion: v1
 kind: Service
@@ -16,7 +16,7 @@ metadata:
   name: paddock
   labels: {app.kubernetes.io/name: paddock}
 spec:
-  selector: {app.kubernetes.io/name: paddock}
+  selector: {app.kubernetes.io/name: paddock, app.kubernetes.io/component: paddock}
   ports:
     - {name: client, port: 2181}
 ---
@@ -27,7 +27,7 @@ metadata:
   name: paddock-etcd
   labels: {app.kubernetes.io/name: paddock}
 spec:
-  selector: {app.kubernetes.io/name: paddock}
+  selector: {app.kubernetes.io/name: paddock, app.kubernetes.io/component: paddock}
   ports:
     - {name: etcd, port: 2379}
 ---
@@ -39,7 +39,7 @@ metadata:
   labels: {app.kubernetes.io/name: paddock}
 spec:
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: paddock}
+  selector: {app.kubernetes.io/name: paddock, app.kubernetes.io/component: paddock}
   ports:
     - {name: consul, port: 8500}
     - {name: dns, port: 8600, protocol: UDP}
@@ -55,7 +55,7 @@ metadata:
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: paddock}
+  selector: {app.kubernetes.io/name: paddock, app.kubernetes.io/component: paddock}
   ports:
     - {name: client, port: 2181}
     - {name: quorum, port: 2888}
@@ -98,7 +98,7 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {app.kubernetes.io/name: paddock}
+                  matchLabels: {app.kubernetes.io/name: paddock, app.kubernetes.io/component: paddock}
       terminationGracePeriodSeconds: 60
       containers:
         - name: paddock

@@ -8,7 +8,6 @@ import hashlib
 import json
 import os
 import re
-import shlex
 import shutil
 import subprocess
 import sys
@@ -191,10 +190,6 @@ class Rendered(cases.ServerCase):
             self.assertTrue(any(selector.items() <= labels.items() for labels in ours), selector)
             self.assertIn(selector.get(COMPONENT), ("paddock", "paddock-backup"))
 
-    def test_the_manifest_still_selects_the_pods_of_0_3_0(self):
-        selectors = selectors_in(list(yaml.safe_load_all((REPOSITORY / "conf/kubernetes/paddock.yaml").read_text())))
-        self.assertEqual({label for selector in selectors for label in selector.items()}, {("app.kubernetes.io/name", "paddock")})
-
     def test_a_server_outlives_its_endpoints_and_still_has_time_to_stop(self):
         pod = pod_templates(render("replicas=3"))["paddock"]["spec"]
         program, seconds = pod["containers"][0]["lifecycle"]["preStop"]["exec"]["command"]
@@ -365,20 +360,6 @@ class Installed(Kubernetes):
         self.api.create("/api/v1/namespaces", "shop")
         self.api.create(f"{SHOP}/serviceaccounts", "default")
 
-    def install_as_0_3_0(self, values="replicas=3"):
-        """Installs the objects without the component label, the checksum and the update strategy."""
-        objects = render(values, release="zk")
-        spec = objects["StatefulSet", "zk"]["spec"]
-        del spec["updateStrategy"], spec["template"]["metadata"]["annotations"]
-        for labels in (*selectors_in(list(objects.values())), spec["template"]["metadata"]["labels"]):
-            labels.pop(COMPONENT, None)
-        chart = self.directory / "old"
-        (chart / "templates").mkdir(parents=True)
-        shutil.copy(CHART / "Chart.yaml", chart)
-        (chart / "templates/all.yaml").write_text(yaml.safe_dump_all(objects.values()))
-        self.helm("install", "zk", chart, "--set", values)
-        self.replace_pods(0, 1, 2)
-
     def stateful_spec(self):
         return self.api.call("GET", STATEFUL_SET)["spec"]
 
@@ -467,40 +448,16 @@ class Installed(Kubernetes):
         with self.assertRaisesRegex(AssertionError, "from connect to off in one step"):
             self.upgrade("tls.peerSecret=")
 
-    def test_selectors_narrow_only_when_all_pods_have_the_label_and_then_stay_narrow(self):
-        def upgrade(narrow):
-            notes = self.upgrade("replicas=3")
-            objects = json.loads(self.api.kubectl("get", "services,pdb,networkpolicies", "--output=json"))
-            components = {selector.get(COMPONENT) for selector in selectors_in(objects)} - {"paddock-backup"}
-            self.assertEqual((components, self.stateful_spec().get("minReadySeconds"), "Repeat this upgrade" in notes),
-                             ({"paddock"}, None, False) if narrow else ({None}, 35, True))
+    def test_the_way_out_of_a_refused_upgrade_works(self):
         self.start_namespace()
-        self.install_as_0_3_0("networkPolicy.enabled=true")
-        upgrade(narrow=False)
-        template = self.stateful_spec()["template"]
-        self.replace_pods(2, 1)
-        upgrade(narrow=False)
-        for narrow in (False, True):
-            self.api.call("DELETE", f"{SHOP}/pods/zk-0")
-            upgrade(narrow)
-            self.replace_pods(0)
-            upgrade(narrow=True)
-        self.assertEqual(self.stateful_spec()["template"], template)
-
-    def test_the_way_out_of_a_refused_upgrade_works_from_chart_0_3_0_and_from_this_one(self):
-        self.start_namespace()
-        self.install_as_0_3_0()
-        for tag in ("first", "second"):
-            self.replace_pods(0, ready=False)
-            hold, resume, _ = re.findall(r"--set ([\w.]+=\w+)", self.refusal(f"image.tag={tag}", "would stop zk-2.*not ready: zk-0"))
-            if tag == "first":
-                advice = self.refusal(hold, "Run this first")
-                self.api.kubectl(*shlex.split(re.search("kubectl (.*')", advice)[1]))
-            self.upgrade(f"image.tag={tag},{hold}")
-            self.refusal(resume)
-            self.replace_pods(0)
-            self.upgrade(resume)
-            self.replace_pods(2, 1)
+        self.helm("install", "zk", CHART)
+        self.replace_pods(1, 2)
+        self.replace_pods(0, ready=False)
+        hold, resume, _ = re.findall(r"--set ([\w.]+=\w+)", self.refusal("image.tag=new", "would stop zk-2.*not ready: zk-0"))
+        self.upgrade(f"image.tag=new,{hold}")
+        self.refusal(resume)
+        self.replace_pods(0)
+        self.upgrade(resume)
 
     def test_only_an_upgrade_that_takes_a_live_quorum_is_refused(self):
         self.start_namespace()
@@ -546,7 +503,8 @@ class Installed(Kubernetes):
             claims = [*self.stateful_spec()["volumeClaimTemplates"], self.api.call("GET", f"{SHOP}/persistentvolumeclaims/zk-backups")]
             return [claim["spec"].get("storageClassName") for claim in claims]
         self.start_namespace()
-        self.install_as_0_3_0()
+        self.helm("install", "zk", CHART)
+        self.replace_pods(0, 1, 2)
         for name in ("first", "second"):
             self.upgrade(f"backup.enabled=true,global.storageClass={name}")
             self.assertEqual(classes(), [None, "first"])

@@ -77,16 +77,5 @@
     {{- end }}
   {{- end }}
 
-  {{- /* Chart 0.3.0 left rollingUpdate to the API server. */}}
-  {{- if and (eq (toString ($.Values.updateStrategy).type) "OnDelete") .spec.updateStrategy.rollingUpdate }}
-    {{- range .metadata.managedFields }}
-      {{- $fields := dig "fieldsV1" "f:spec" dict . }}
-      {{- if and (eq .operation "Apply") (hasKey $fields "f:selector") (not (hasKey $fields "f:updateStrategy")) }}
-        {{- fail (printf "server-side apply cannot change this StatefulSet to OnDelete. Run this first, which restarts nothing: kubectl -n %s patch statefulset %s -p '%s'"
-            $.Release.Namespace $name `{"spec":{"updateStrategy":{"rollingUpdate":null}}}`) }}
-      {{- end }}
-    {{- end }}
-  {{- end }}
-
   {{- include "paddock.chart.checkQuorum" (list $ . $before) }}
 {{- end }}

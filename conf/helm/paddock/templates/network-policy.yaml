@@ -1,6 +1,6 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $name := include "paddock.chart.name" . }}
-{{- $selector := include "paddock.chart.selector" . -}}
+{{- $selector := include "paddock.chart.serverLabels" . -}}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -8,7 +8,7 @@ metadata:
   labels: {{ toJson $labels }}
 spec:
   selector:
-    matchLabels: {{ include "paddock.chart.selector" . }}
+    matchLabels: {{ include "paddock.chart.serverLabels" . }}
   podMetricsEndpoints:
     - port: metrics
 {{- end }}

@@ -1,7 +1,7 @@
 {{- $name := include "paddock.chart.name" . }}
 {{- $labels := include "paddock.chart.labels" . }}
 {{- $serverLabels := include "paddock.chart.serverLabels" . }}
-{{- $selector := include "paddock.chart.selector" . -}}
+{{- $selector := include "paddock.chart.serverLabels" . -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -113,10 +113,6 @@ spec:
   serviceName: {{ $name }}-headless
   # A new ensemble starts only when all of its servers run.
   podManagementPolicy: Parallel
-  {{- if include "paddock.chart.hasUnlabeledPods" . }}
-  # Servers of 0.3.0 find a replaced pod only by its name, which DNS caches for 30 s.
-  minReadySeconds: 35
-  {{- end }}
   {{- /* The API server rejects rollingUpdate beside OnDelete. Server-side apply removes it only if it has set it. */}}
   updateStrategy:
     {{- if eq (toString (.Values.updateStrategy).type) "OnDelete" }}
