@@ -114,11 +114,8 @@ groups:
           description: Raise the limit (LimitNOFILE, ulimit -n), or find the program that opens so many connections.
           runbook: docs/log-events.md#rejected-clients
 
-      # The last term is for servers of release 0.2.0 and earlier, which report no warning level.
       - alert: ZooKeeperDiskFills
-        expr: |
-          paddock_disk_free_bytes / paddock_disk_bytes and (paddock_disk_free_bytes < paddock_disk_warning_bytes
-            or paddock_disk_free_bytes < clamp_max(paddock_disk_bytes / 10, 16 * 2^30))
+        expr: paddock_disk_free_bytes / paddock_disk_bytes and paddock_disk_free_bytes < paddock_disk_warning_bytes
         for: 2m
         labels: {severity: critical}
         annotations:

@@ -202,17 +202,17 @@ tests:
       - {series: 'paddock_disk_hung{job="paddock", instance="p2"}', values: '0x20'}
       - {series: 'paddock_disk_free_bytes{job="paddock", instance="p1", directory="log"}', values: '50x20'}
       - {series: 'paddock_disk_bytes{job="paddock", instance="p1", directory="log"}', values: '1000x20'}
+      - {series: 'paddock_disk_warning_bytes{job="paddock", instance="p1", directory="log"}', values: '100x20'}
       - {series: 'paddock_disk_free_bytes{job="paddock", instance="p1", directory="data"}', values: '500x20'}
       - {series: 'paddock_disk_bytes{job="paddock", instance="p1", directory="data"}', values: '1000x20'}
-      # A small disk near its reserve, and large ones with 5 % free, with and without a warning level.
+      - {series: 'paddock_disk_warning_bytes{job="paddock", instance="p1", directory="data"}', values: '100x20'}
+      # A small disk near its reserve, and a large one with 5 % free.
       - {series: 'paddock_disk_free_bytes{job="paddock", instance="small", directory="data"}', values: '300x20'}
       - {series: 'paddock_disk_bytes{job="paddock", instance="small", directory="data"}', values: '1000x20'}
       - {series: 'paddock_disk_warning_bytes{job="paddock", instance="small", directory="data"}', values: '333x20'}
       - {series: 'paddock_disk_free_bytes{job="paddock", instance="large", directory="data"}', values: '500000000000x20'}
       - {series: 'paddock_disk_bytes{job="paddock", instance="large", directory="data"}', values: '10000000000000x20'}
       - {series: 'paddock_disk_warning_bytes{job="paddock", instance="large", directory="data"}', values: '17179869184x20'}
-      - {series: 'paddock_disk_free_bytes{job="paddock", instance="old", directory="data"}', values: '500000000000x20'}
-      - {series: 'paddock_disk_bytes{job="paddock", instance="old", directory="data"}', values: '10000000000000x20'}
       - {series: 'paddock_certificate_days{job="paddock", instance="p1", store="ssl.keyStore", subject="CN=old"}', values: '7x20'}
       - {series: 'paddock_certificate_days{job="paddock", instance="p1", store="ssl.keyStore", subject="CN=new"}', values: '70x20'}
     alert_rule_test:

@@ -22,7 +22,7 @@ GENERAL = {"warning": "ZooKeeperHealthWarning", "critical": "ZooKeeperHealthCrit
 BOTH = tuple(GENERAL)
 NO_LEADER = {"leader_uptime": None}
 NOT_SERVING = {"paddock_serving": 0}
-LOW_DISK = {"paddock_disk_free_bytes": 1, "paddock_disk_bytes": 100}
+LOW_DISK = {"paddock_disk_free_bytes": 1, "paddock_disk_bytes": 100, "paddock_disk_warning_bytes": 10}
 STATE_FAULT = {'paddock_state_faults_total{kind="memory"}': 1}
 # (finding, its severities, the other metrics of such a server, the alert). Any other finding must raise the general alert.
 OWN_ALERTS = [
