@@ -40,20 +40,14 @@ if(TARGET paddockd AND TARGET paddock AND NOT PADDOCK_SANITIZE)
   set_tests_properties(manual_jobs_all PROPERTIES TIMEOUT 3600 ENVIRONMENT PADDOCK_TEST_LIMIT_S=3540)
 
   set(isolation "${CMAKE_CURRENT_SOURCE_DIR}/isolation_jobs.py" $<TARGET_FILE:paddockd>)
-  set(last_release_without_isolation 77010994)  # 0.6.0
   paddock_directory_test(manual_isolation ${isolation} Running)
-  paddock_directory_test(manual_isolation_upgrade ${isolation} --commit ${last_release_without_isolation} Upgraded)
-  set_tests_properties(manual_isolation manual_isolation_upgrade PROPERTIES LABELS packages)
-  paddock_needs_commit(${last_release_without_isolation} manual_isolation_upgrade)
+  set_tests_properties(manual_isolation PROPERTIES LABELS packages)
 
   set(keys "${CMAKE_CURRENT_SOURCE_DIR}/init_jobs.py" $<TARGET_FILE:paddockd>)
-  set(first_release_with_init d2a40ff7)  # 0.5.0
   paddock_directory_test(manual_revocation ${keys} Revocation)
   paddock_directory_test(manual_keys ${keys} Rotation Rebuild Members)
-  paddock_directory_test(manual_keys_upgrade ${keys} --commit ${first_release_with_init} Upgraded)
-  set_tests_properties(manual_revocation manual_keys manual_keys_upgrade PROPERTIES LABELS packages)
-  paddock_needs_commit(${first_release_with_init} manual_keys_upgrade)
-  set_tests_properties(manual_keys manual_keys_upgrade PROPERTIES TIMEOUT 1800 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1740)
+  set_tests_properties(manual_revocation manual_keys PROPERTIES LABELS packages)
+  set_tests_properties(manual_keys PROPERTIES TIMEOUT 1800 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1740)
 
   set(installer "${CMAKE_CURRENT_SOURCE_DIR}/installer.py" $<TARGET_FILE:paddockd> --shim "${CMAKE_BINARY_DIR}/bin/clock_shim.so")
   paddock_directory_test(manual_installer ${installer} OneServer Restored)

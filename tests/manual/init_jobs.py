@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Does the jobs of docs/tls.md and docs/restore.md that follow a leaked key or a disaster, as jobs.py does the ordinary ones.
 
-  init_jobs.py SERVER [--commit RELEASE_0_5_0] [test names]
+  init_jobs.py SERVER [test names]
 
 The application `shop` has its own copy of its directory. It writes throughout in one session, and also with a new connection for each write.
 """
@@ -13,11 +13,9 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases, missing
-from harness.etcd import fetch
 from manual.catalog import Job
 from manual.hosts import isolate
-from manual.jobs import UPGRADING, JobCase
-from manual.pages import blocks
+from manual.jobs import JobCase
 from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S
 
 # A lost connection leaves the result of a write open, so the application repeats it once.
@@ -270,51 +268,7 @@ class Members(KeysCase):
         self.wait_until("curl -s zk1:8500/v1/health/service/shop?passing", "10.0.0.7")
 
 
-class Upgraded(KeysCase):
-    has_packages = False
-
-    def test_the_upgrade_steps_and_all_jobs_work_on_what_the_first_init_has_prepared(self):
-        servers = (*FIRST, "zk4", "zk5")
-        self.hosts.boot("zk4", "zk5", has_packages=False)
-        for host in self.hosts.values():
-            host.install(cases.options.previous)
-        self.enter("paddock init prod zk1 zk2 zk3 --client web,shop")
-        self.enter("export PADDOCK_PROFILE=$PWD/prod/admin/admin.profile")
-        self.enter("paddock init prod zk4 zk5")
-        self.start_shop()
-        self.hosts["zk4"].run(f"grep ^secureClientPort {CONFIG}", code=1)
-
-        self.operator.install(self.hosts.programs)
-        self.shell("cp -r prod early; paddock init early --client spare; paddock init early --remove spare")
-        self.assertIn("admits revoked certificates", self.shell(install("zk1", directory="early"), code=1))
-        self.hosts["zk1"].run("rm /etc/paddock/revoked-certificates")
-        for name in servers:
-            self.hosts[name].install(self.hosts.programs)
-            self.shell(f"paddock drain {name}:2281")
-            self.restart(name)
-        nodes, members = blocks(UPGRADING, "Ensembles from paddock init")
-        self.shell(f"{nodes}\n{nodes}\n{members}")
-        self.assertNotIn(";", self.shell("paddock get --fresh /zookeeper/config"))
-        # A new machine receives the history of the members, with the earlier lines.
-        self.replace_machine("zk5", "zk5")
-        self.shell(f"{install('zk5')}; paddock -s zk5:2281 -t {TIMEOUT_S} ls /")
-        for name in ("zk4", "zk5"):
-            self.shell(f"paddock drain {name}:2281")
-            self.restart(name)
-        self.check_after_job(voters=5)
-        self.run_an_agent()
-
-        self.enter("paddock init prod --remove zk4,zk5")
-        self.do(self.revoke_a_key, self.change_administrators, self.revoke_the_administrator, self.replace_the_cas)
-        self.stop_shop()
-        self.operator.install(cases.options.previous)
-        self.assertIn("another release", self.shell("paddock init prod --renew", code=1))
-
-
 if __name__ == "__main__":
-    cases.parse(("--commit", {}))
-    # A first fetch needs the network, which isolate() takes away.
-    if cases.options.commit:
-        cases.options.previous = fetch("paddock", cases.options.commit)
+    cases.parse()
     isolate()
     cases.run()

@@ -87,6 +87,14 @@ class OneServer(InstallerCase):
         self.assert_certificate_is_from("prod")
         self.shell(f"{AS_WEB} ls /")
 
+    def test_a_release_without_isolation_is_refused(self):
+        server = self.hosts["zk1"]
+        server.run("mv /usr/bin/paddockd /usr/bin/paddockd.new; printf '#!/bin/sh\\necho paddockd 0.6.0-src-1a2b3c4d\\n' >/usr/bin/paddockd")
+        server.run("chmod 755 /usr/bin/paddockd")
+        self.assertIn("this release of paddockd is too old", self.apply("prod zk1 --reader bob", code=1))
+        server.run("test ! -e /etc/paddock/server.pem; mv /usr/bin/paddockd.new /usr/bin/paddockd")
+        self.assertIn("started server 1", self.shell(install("zk1")))
+
     def test_revocations_install_whatever_else_is_wrong(self):
         self.apply("prod zk1 --client web,shop,jobs,mail")
         self.shell("cp -r prod/clients leaked")

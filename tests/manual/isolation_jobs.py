@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/isolation.md on separate hosts, while an application writes: isolation_jobs.py SERVER [--commit RELEASE_0_6_0] [test names]"""
+"""Follows docs/isolation.md on separate hosts, while an application writes: isolation_jobs.py SERVER [test names]"""
 import json
 import re
 import sys
@@ -7,12 +7,11 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import fetch
 from manual.catalog import Job
 from manual.hosts import isolate
-from manual.init_jobs import KeysCase, connect, install
+from manual.init_jobs import KeysCase, install
 from manual.pages import blocks
-from manual.secure_ensemble import AS_WEB, FIRST
+from manual.secure_ensemble import AS_WEB
 
 AS_BOB = "paddock --profile prod/readers/bob/bob.profile"
 AS_SHOP = "paddock --profile prod/clients/shop/shop.profile"
@@ -102,36 +101,7 @@ class Running(IsolationCase):
         self.assert_isolated(False)
 
 
-class Upgraded(IsolationCase):
-    has_packages = False
-
-    def test_the_installer_and_health_name_a_server_of_the_last_release_without_isolation(self):
-        for host in self.hosts.values():
-            host.install(cases.options.previous)
-        self.begin_without_isolation()
-        self.operator.install(self.hosts.programs)
-        self.shell("paddock init prod --isolate --reader bob >/dev/null")
-        before = self.starts()
-        for option in ("", "--restart"):
-            self.assertIn("has neither isolation nor readers. Upgrade", self.shell(install("zk1", option), code=1))
-        self.assertEqual(self.starts(), before)
-        for number, name in enumerate(FIRST, 1):
-            self.hosts[name].install(self.hosts.programs)
-            self.shell(f"paddock drain {name}:2281")
-            self.restart(name)
-            self.shell(install(name, "--restart"))
-            self.wait_for("health warns", lambda older=list(FIRST[number:]): self.servers_with("isolation_differs") == older)
-        self.do(self.turn_on)
-        self.shell(f"{connect('zk2', 'prod/readers/bob/client.pem')} create /locks/a", code=NO_PERMISSION)
-        self.stop_shop()
-        self.operator.install(cases.options.previous)
-        self.assertIn("a later release", self.shell("paddock init prod --renew", code=1))
-
-
 if __name__ == "__main__":
-    cases.parse(("--commit", {}))
-    # A first fetch needs the network, which isolate() takes away.
-    if cases.options.commit:
-        cases.options.previous = fetch("paddock", cases.options.commit)
+    cases.parse()
     isolate()
     cases.run()

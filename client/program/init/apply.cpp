@@ -41,11 +41,6 @@ class Update {
     for (File& file : generated) {
       if (const Status updated = update(std::move(file)); !updated) return updated.fault();
     }
-    if (has_old_member_lines_) {
-      plan_.warnings.emplace_back(
-          "An earlier release has added servers with ';;2281', which stops some Java clients; see "
-          "docs/upgrading.md#ensembles-from-paddock-init");
-    }
     std::vector<File> files = secrets_.changed();
     if (plan_.inventory != before_) files.push_back({kInventoryFile, plan_.inventory.to_text(), true});
     files.insert(files.end(), changed_.begin(), changed_.end());
@@ -206,13 +201,10 @@ class Update {
 
   Result<bool> keeps_text(const File& file, const std::string& present) {
     if (present == file.text) return true;
-    const auto changes = missing_changes(present, file.text);
-    const auto has_secure_port = [](const std::string& line) { return line.ends_with(";;2281"); };
-    if (std::ranges::any_of(changes, has_secure_port)) has_old_member_lines_ = true;
     if (was_generated(file.path, present)) return false;
     if (!file.is_tunable && plan_.inventory.format() >= 2 && !was_generated(file.path, file.text))
       return must_replace(file.path);
-    if (!changes.empty()) {
+    if (const auto changes = missing_changes(present, file.text); !changes.empty()) {
       plan_.warnings.push_back(
           fmt::format("{} was edited, and is kept. Before you run the commands, add (+) and remove (-) these "
                       "lines:\n  {}",
@@ -236,7 +228,6 @@ class Update {
   std::vector<File> changed_;
   std::map<std::string, std::string> inherited_;  // by path, the text that replaces the generated one
   std::vector<std::string> notes_;
-  bool has_old_member_lines_ = false;
 };
 
 }  // namespace

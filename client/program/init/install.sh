@@ -27,10 +27,6 @@ as_super() { as_service paddock --profile $etc/admin.profile "$@"; }
 is_loading() { [ "$(systemctl show --property=SubState --value paddockd 2>/dev/null)" = start ]; }
 # A server that is loading its data has read its configuration, although its unit is not yet active.
 is_running() { is_loading || systemctl --quiet is-active paddockd; }
-# The shell of release 0.5.0 has no wait-ready.
-wait_until_serving() {
-  if paddock help wait-ready >/dev/null 2>&1; then as_super wait-ready; else as_super -t 600 ls /; fi
-}
 
 setting() { # KEY FILE
   sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*$1[[:space:]]*[=:][[:space:]]*//p" "$2" | tail -n 1
@@ -310,36 +306,30 @@ reload_server() {
   fail "read \`journalctl -u paddockd\`, correct the cause, and run this again"
 }
 
-# Release 0.5.0 ignores the revocations and the further administrators without a message.
 confirm_access() {
   [ -e $revoked ] || [ -n "$(wanted admins)" ] || return 0
   check_config
   checksum=$(echo "$report" | sed -n 's/^revoked certificates: .* checksum //p')
-  upgrade="Upgrade its packages, restart it, and run this again"
-  [ ! -e $revoked ] || [ -n "$checksum" ] || fail "this release of paddockd admits revoked certificates. $upgrade"
   is_running || return 0
   deadline=$(($(date +%s) + 30))
   until status=$(as_super word 'srvr more' 2>&1) && echo "$status" | grep -q "^Revoked certificates: $checksum"; do
     [ "$(date +%s)" -lt $deadline ] || fail "$status
-The server does not confirm its revocations and administrators. Read its log. If it runs an earlier release: $upgrade"
+The server does not confirm its revocations and administrators. Read its log. If you have upgraded its packages, restart it first"
     sleep 0.2
   done
 }
 
 has_readers() { [ -n "$(wanted readers)" ] && has_key 'paddock\.reader\.[^=:]*'; }
 
-# Release 0.6.0 ignores isolation, and lets a reader write.
 confirm_isolation() {
   [ "$(host_isolation)" = true ] || has_readers || return 0
   check_config
-  checksum=$(echo "$report" | sed -n 's/^isolation: .* checksum //p')
-  upgrade="Upgrade its packages, restart it, and run this again"
-  [ -n "$checksum" ] || fail "this release of paddockd has neither isolation nor readers. $upgrade"
   is_running && has_readers || return 0
+  checksum=$(echo "$report" | sed -n 's/^isolation: .* checksum //p')
   deadline=$(($(date +%s) + 30))
   until status=$(as_super word 'srvr more' 2>&1) && echo "$status" | grep -q "^Isolation: .*$checksum"; do
     [ "$(date +%s)" -lt $deadline ] || fail "$status
-The server does not confirm its readers. Read its log. If it runs an earlier release: $upgrade"
+The server does not confirm its readers. Read its log. If you have upgraded its packages, restart it first"
     sleep 0.2
   done
 }
@@ -515,6 +505,11 @@ case $option in
     ;;
 esac
 
+# Release 0.5.0 ignores revocations without a message, and 0.6.0 lets a reader write.
+case $(paddockd --version) in
+  'paddockd 0.'[0-6].*) fail "this release of paddockd is too old for these files. Upgrade its packages one release at a time, and run this again" ;;
+esac
+
 $has_password || find_digest
 
 if ! $installed; then
@@ -601,7 +596,7 @@ confirm_access
 confirm_isolation
 if $installed && [ "$option" = --restart ]; then
   start_server start
-  wait_until_serving >/dev/null || fail "the server does not serve again. Read its log, and repair it before you restart another"
+  as_super wait-ready >/dev/null || fail "the server does not serve again. Read its log, and repair it before you restart another"
   say "restarted server $(cat myid)"
 elif [ "$option" = --no-start ] || [ -e "$data/paddock" ]; then
   ! $installed || report_access
