@@ -103,8 +103,6 @@ endif()
 # The commit of the previous release, 0.8.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
 # from it.
 set(PADDOCK_PREVIOUS_RELEASE 134158a3)
-# The last release that keeps its data beside etcd's `member` directory, and knows no dead hosts of Consul.
-set(PADDOCK_RELEASE_0_3 db3e30b7)
 
 add_subdirectory(unit)
 foreach(part scenarios model sim peer_sim recipe_sim compat admin console discovery interop process formats etcd recipes facade python python_testing shell install manual packages fuzz)

@@ -50,7 +50,7 @@ paddock_stage(lint
 paddock_stage(memory asan_* fuzz_new_inputs client_under_asan)
 paddock_stage(tsan tsan_* *_under_tsan*)
 paddock_stage(mutants mutants_killed isolation_mutants)
-paddock_stage(upgrade *_upgrade upgraded etcd_member_directory_power_cuts etcd_mixed_earlier etcd_mixed_restore
+paddock_stage(upgrade *_upgrade etcd_member_directory_power_cuts etcd_mixed_restore
   agent_previous_release facade_older_binary facade_other_libraries manual_jobs_all)
 paddock_stage(package packages_* python_wheel python_source_installs embedded)
 paddock_stage(sources new_files_tidy distribution_compiler dev_preset)

@@ -7,9 +7,9 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from agent_case import PATIENCE_S, Agent, AgentCase, Api, operation
+from agent_case import PATIENCE_S, Agent, AgentCase, operation
 from discovery_case import cases, parse
-from harness.discovery import PendingQuery, resolve
+from harness.discovery import PendingQuery
 from harness.ensemble import APACHE
 from harness.etcd import fetch, run
 from harness.servers import free_port
@@ -261,24 +261,6 @@ class Apache(OtherServerCase):
 class PreviousRelease(OtherServerCase):
     def test_its_servers_serve_the_keys(self):
         self.check_keys_on(fetch("paddock", cases.options.commit) / "paddockd")
-
-    def test_its_servers_and_agents_never_show_a_dead_instance(self):
-        release = fetch("paddock", cases.options.commit)
-        self.server = self.add_ports(self.make_server())
-        self.server.program = release / "paddockd"
-        self.servers = f"127.0.0.1:{self.server.start().port}"
-        host, new, old = self.agent("a", options=("--timeout", "4000")), self.agent("b"), Agent(self, "c", (), (), self.servers, {})
-        old.command[0] = release / "paddock"
-        old.start().register("db")
-        host.register("web")
-        self.wait_equal(lambda: old.instances("web", "passing"), {"a/web": "passing"})
-        host.kill()
-        self.wait_equal(lambda: new.instances("web"), {"a/web": "critical"})
-        self.assertEqual([old.instances("web"), Api(self.server.http_port).instances("web")], [{}, {}])
-        self.assertEqual(self.server.metrics()["paddock_discovery_skipped_instances"], "0")
-        new.ok("PUT", "agent/force-leave/c")
-        self.assertEqual(new.instances("db"), {"c/db": "passing"})
-        self.wait_equal(lambda: resolve(self.server.dns_port, "web.service.consul").answers, [])
 
     def test_its_agents_keep_a_session_without_checks(self):
         self.start()

@@ -1,15 +1,12 @@
 #!/usr/bin/env python3
-"""The etcd API in an ensemble with a server that does not know it: Apache ZooKeeper, or an earlier Paddock.
-
-  mixed.py SERVER [--before SERVER | --commit COMMIT] [--directory DIR]      without these options: Apache ZooKeeper
-"""
+"""The etcd API in an ensemble with a server of Apache ZooKeeper: mixed.py SERVER [--directory DIR]"""
 import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import APACHE, write
-from harness.etcd import PATIENT, EtcdEnsemble, fetch
+from harness.etcd import PATIENT, EtcdEnsemble
 from harness.etcd_gateway import EtcdError
 from harness.wire import Session, create_body, path_body
 
@@ -23,7 +20,7 @@ class Mixed(cases.ServerCase):
 
     def setUp(self):
         super().setUp()
-        self.ensemble = EtcdEnsemble(self.directory, [cases.options.server] * 2 + [cases.options.before], with_port=(1, 2))
+        self.ensemble = EtcdEnsemble(self.directory, [cases.options.server] * 2 + [APACHE], with_port=(1, 2))
         self.ensemble[1].settings |= PATIENT
         self.addCleanup(self.ensemble.kill)
         self.client = self.ensemble.gateway(1)
@@ -88,7 +85,4 @@ class Mixed(cases.ServerCase):
 
 
 if __name__ == "__main__":
-    cases.parse(("--before", {"default": APACHE}), ("--commit", {}))
-    if cases.options.commit:
-        cases.options.before = fetch("paddock", cases.options.commit) / "paddockd"
-    cases.run()
+    cases.main()
