@@ -180,8 +180,7 @@ struct Origin {
   bool is_dev = false;
   bool has_etcd_flags = etcd_member.has_value();
   bool has_changed_directory = false;  // the last run has stopped for that reason
-  // Where the last run with intact data has recorded its votes and acknowledgements. Empty: there was none.
-  DirectoryLocations acknowledged_in{};
+  OpenedDirectories directories{};
 
   bool starts_again() const { return has_leader_offer || has_changed_directory; }
 };
@@ -270,28 +269,11 @@ struct Run {
   // open_store() sets these. The replica takes `state` and `recovered`.
   std::unique_ptr<znode::State> state{};
   store::Recovered recovered{};
-  DirectoryLocations locations{};
   DiskWait disk_wait{};
   bool awaits_disk = false;  // `store` is the placeholder of `disk_wait`
   std::unique_ptr<store::Store> store{};
   StartRecord start{};
 };
-
-// The server also writes beside its store: ZooKeeper's guard files, etcd's entry files, and often its
-// configuration.
-std::vector<std::string> data_directories(const Settings& settings) {
-  const store::DataDirs dirs = settings.store.dirs();
-  return {dirs.roots().data, dirs.roots().log, dirs.store().data, dirs.store().log};
-}
-
-void leave_changed_directory(Run& run, const std::string& directory) {
-  logging::warn("directory_changed",
-                {{"directory", absolute_directory(directory)},
-                 {"consequence",
-                  "a mount or a rename has hidden the files that this server has open, so it restarts"}});
-  run.origin.has_changed_directory = !run.is_stopping;
-  run.io.stop();
-}
 
 // Exits if the data directory is unusable.
 void open_store(Run& run) {
@@ -315,9 +297,8 @@ void open_store(Run& run) {
   store_options.epoch_start = recovery::epoch_start_of;
   store_options.replaces_missing_disk = std::exchange(origin.has_leader_offer, false);
   origin.has_changed_directory = false;
-  // Both before and after: a disk that appears during a wait is a change, and a new directory is none.
-  run.locations = locate_directories(data_directories(settings));
-  store_options.has_hidden_writes = !origin.acknowledged_in.empty() && origin.acknowledged_in != run.locations;
+  origin.directories.locate_before_opening(settings.store.dirs());
+  store_options.has_hidden_writes = origin.directories.has_hidden_writes();
   auto store = store::Store::open(run.watchdog.env(), store_options, state, recovered, events);
   const bool awaits_disk = !store && store::is_missing_disk(store.fault());
   if (awaits_disk) {
@@ -327,7 +308,7 @@ void open_store(Run& run) {
     });
   }
   if (!store) refuse(kBadDataDirectory, store.fault(), audit);
-  if (!awaits_disk) run.locations.merge(locate_directories(data_directories(settings)));
+  if (!awaits_disk) origin.directories.locate_created();
   if (origin.config.flag("paddock.etcd.memberChanges")) {
     if (auto alone = expect_no_later_members(settings, state, recovered); !alone)
       refuse(kBadDataDirectory, alone.fault(), audit);
@@ -413,8 +394,10 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   run.ports.release();
   auto started = loop.start();
   RecoveryWatch recovery_watch(io, origin.command_line, settings, replica);
-  const DirectoryWatch directory_watch(io, data_directories(settings), run.locations,
-                                       [&run](const std::string& path) { leave_changed_directory(run, path); });
+  const DirectoryWatch directory_watch(io, origin.directories, [&run] {
+    run.origin.has_changed_directory = !run.is_stopping;
+    run.io.stop();
+  });
   if (started && !directory_watch.is_watching()) started = make_fault("cannot start a thread; raise the limit on tasks");
   Reload reload(io, origin.command_line, origin.config, settings, loop, origin.has_etcd_flags);
   const auto stop = [&] {
@@ -450,7 +433,7 @@ std::shared_ptr<PendingRecovery> run_loop(Run& run) {
   const znode::State& state = replica.state();
   if (log.promises == zab::LogSummary::Promises::kept &&
       (settings.store.ensemble || state.tree().digest() != znode::State(state.options()).tree().digest()))
-    origin.acknowledged_in = run.locations;
+    origin.directories.note_acknowledged();
   if (starts_again) signals.prepare_restart();
   loop.finish();
   if (history) history->stop();  // before the checkpoint, which waits for it
@@ -526,14 +509,14 @@ int start_server(const config::CommandLine& command_line, const EtcdStart& etcd,
   Origin origin{command_line, *config, etcd.is_new_member, etcd.member, etcd.peer_with_data};
   origin.is_dev = is_dev;
   while (true) {
-    const owned_files::HeldDirectories held(data_directories(*settings));
+    const owned_files::HeldDirectories held(data_directories(settings->store.dirs()));
     settings->etcd.service.root_password = etcd.root_password;
     if (const auto accepted = serve(*settings, audit, origin)) {
       carry_out(*accepted);
       settings = accepted->settings;
       origin.config = accepted->config;
       origin.is_new_etcd_member = false;
-      origin.acknowledged_in.clear();
+      origin.directories = {};
     } else if (!origin.starts_again()) {
       return kFinished;
     } else if (const auto next = config::load_config(command_line); next) {

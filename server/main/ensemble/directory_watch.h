@@ -20,21 +20,42 @@
 #include <vector>
 
 #include "protocol/errands/inbox.h"
+#include "server/store/directory/layout.h"
 
 namespace paddock {
 
-// The device and inode of the held directory of each path, if it has one.
-using DirectoryLocations = std::map<std::string, std::pair<dev_t, ino_t>>;
+// The server also writes beside its store: ZooKeeper's guard files, etcd's entry files, and often its
+// configuration.
+std::vector<std::string> data_directories(const store::DataDirs& dirs);
 
-// It blocks while a disk hangs.
-DirectoryLocations locate_directories(const std::vector<std::string>& paths);
+// Where the data directories of the runs of this process are. Locating them blocks while a disk hangs.
+class OpenedDirectories {
+ public:
+  // Call one before the store opens, and one after: a disk that appears during a wait is a change, and a new
+  // directory is none.
+  void locate_before_opening(const store::DataDirs& dirs);
+  void locate_created();
+  // The current run has recorded votes or acknowledgements.
+  void note_acknowledged() { acknowledged_in_ = current_; }
+  // An earlier run has recorded them in other directories than the current ones.
+  bool has_hidden_writes() const { return !acknowledged_in_.empty() && acknowledged_in_ != current_; }
+  // The first path that no longer leads to its directory, or that had none and exists now. Empty: none.
+  std::string changed_path() const;
+
+ private:
+  using Locations = std::map<std::string, std::pair<dev_t, ino_t>>;  // of the paths that have a directory
+
+  bool has_changed(const std::string& path) const;
+
+  std::vector<std::string> paths_;
+  Locations current_;
+  Locations acknowledged_in_;
+};
 
 class DirectoryWatch {
  public:
-  // Calls `on_change` once, with the first of `paths` that no longer leads to its place in `opened`. A path
-  // that `opened` lacks has changed as soon as it exists.
-  DirectoryWatch(boost::asio::io_context& io, std::vector<std::string> paths, DirectoryLocations opened,
-                 std::function<void(const std::string&)> on_change);
+  // Logs the first change, and then calls `on_change`.
+  DirectoryWatch(boost::asio::io_context& io, OpenedDirectories opened, std::function<void()> on_change);
   ~DirectoryWatch() { *is_closed_ = true; }
   DirectoryWatch(const DirectoryWatch&) = delete;
   DirectoryWatch& operator=(const DirectoryWatch&) = delete;
