@@ -64,7 +64,7 @@ struct EngineOptions {
   size_t diff_syncs = 100;     // leader.maxConcurrentDiffSyncs
 
   // --- Broadcast
-  bool follower_commit = true;         // rule "follower commit"
+  bool follower_commit = false;        // rule "follower commit"
   size_t max_txn_bytes = INT32_MAX;    // that a learner with the same settings accepts
   uint32_t last_counter = 0xfffffffe;  // of an epoch
   // Validates a leader's transaction before it is logged. Null: every transaction is valid.

@@ -20,6 +20,7 @@ zab::EngineOptions engine_options(ServerId self) {
   options.tick_ms = 1000;
   options.init_limit_ticks = 20;
   options.heartbeat_ms = 250;
+  options.follower_commit = true;
   options.commit_cache_count = 100'000;
   for (ServerId id{1}; id.value <= 3; ++id.value) {
     zab::Member& member = options.membership.members[id];

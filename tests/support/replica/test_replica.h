@@ -10,7 +10,9 @@
 
 namespace paddock::replica {
 
-struct TestOptions : ReplicaOptions, zookeeper::Options {};
+struct TestOptions : ReplicaOptions, zookeeper::Options {
+  TestOptions() { engine.follower_commit = true; }  // off is the default, but on has more that can go wrong
+};
 
 struct TestWork : HostWork, zookeeper::Output {
   using zookeeper::Output::admin_requests;

@@ -1,7 +1,12 @@
 #include "server/config/settings/settings.h"
 
+#include <boost/core/demangle.hpp>
+#include <boost/pfr/core.hpp>
 #include <catch2/catch.hpp>
+#include <type_traits>
+#include <utility>
 
+#include "protocol/base/check.h"
 #include "protocol/base/text.h"
 #include "server/config/settings/setting_changes.h"
 
@@ -21,6 +26,32 @@ Settings settings_with(const std::string& lines) {
   auto settings = settings_of(config_with(lines));
   if (!settings) FAIL(settings.fault().message);
   return std::move(*settings);
+}
+
+template <class T>
+const T& present(const std::optional<T>& part) {
+  PADDOCK_CHECK(part.has_value(), "the settings lack a part");
+  return *part;
+}
+
+template <class T>
+void expect_initial_value(size_t field_number, const T& configured, const T& initial) {
+  CAPTURE(field_number);
+  if constexpr (std::is_scalar_v<T> || std::is_same_v<T, std::string>) CHECK((configured == initial));
+}
+
+// Compares every number, flag and text of a struct, also one that is added later, but no nested struct.
+// `computed` are the fields whose values follow from other settings or from the machine.
+template <class Options>
+void expect_initial_values(const Options& configured, auto... computed) {
+  Options initial{};
+  ((initial.*computed = configured.*computed), ...);
+  INFO(boost::core::demangle(typeid(Options).name()));
+  [&]<size_t... Index>(std::index_sequence<Index...>) {
+    (expect_initial_value(Index + 1, boost::pfr::get<Index>(configured), boost::pfr::get<Index>(initial)),
+     ...);
+  }
+  (std::make_index_sequence<boost::pfr::tuple_size_v<Options>>());
 }
 
 }  // namespace
@@ -55,36 +86,60 @@ TEST_CASE("every declared default is a valid value of its key") {
   }
 }
 
-// The simulator and the unit tests use the options without a configuration.
+// The simulator and the unit tests use the options without a configuration. Their modules cannot include the
+// table of keys.
 TEST_CASE("the core modules' options start with the server's defaults") {
-  const Settings settings = settings_with("paddock.etcd.port=2379");
-  const auto same = [](const auto& configured, auto... fields) {
-    const std::decay_t<decltype(configured)> initial{};
-    return std::vector<bool>{(configured.*fields == initial.*fields)...} ==
-           std::vector(sizeof...(fields), true);
-  };
-  using Engine = zab::EngineOptions;
-  CHECK(same(settings.replica.engine, &Engine::tick_ms, &Engine::unreachable_ms, &Engine::stall_ms,
-             &Engine::commit_cache_count, &Engine::snapshot_syncs, &Engine::diff_syncs,
-             &Engine::last_counter));
-  CHECK(same(settings.replica.engine.priority, &zab::PriorityOptions::delay_ms));
-  using Replica = replica::ReplicaOptions;
-  CHECK(same(settings.replica, &Replica::container_check_interval_ms, &Replica::container_max_per_minute));
-  using ZooKeeper = zookeeper::Options;
-  CHECK(same(settings.zookeeper, &ZooKeeper::global_outstanding_limit, &ZooKeeper::min_session_timeout_ms,
-             &ZooKeeper::max_session_timeout_ms, &ZooKeeper::transparent_failover));
-  using Throttle = zookeeper::ThrottleOptions;
-  CHECK(same(settings.zookeeper.connection_throttle, &Throttle::fill_time_ms, &Throttle::fill_count,
-             &Throttle::freeze_time_ms, &Throttle::drop_increase, &Throttle::drop_decrease,
-             &Throttle::decrease_ratio, &Throttle::new_session_weight, &Throttle::local_session_weight,
-             &Throttle::renewed_session_weight));
-  CHECK(same(settings.zookeeper.large_requests, &zookeeper::LargeRequestOptions::max_bytes));
-  CHECK(same(settings.zookeeper.answers, &zookeeper::AnswerLimits::usual_bytes));
-  using Etcd = etcd::ServiceOptions;
-  CHECK(same(settings.etcd.service, &Etcd::quota_bytes, &Etcd::max_request_bytes, &Etcd::max_txn_ops,
-             &Etcd::progress_interval_ms, &Etcd::request_timeout_ms, &Etcd::token_ttl_ms,
-             &Etcd::bcrypt_cost));
-  CHECK(same(settings.store, &store::StoreOptions::checkpoint_tail_bytes));
-  CHECK(same(settings.store.wal, &store::WalOptions::segment_bytes));
-  CHECK(same(settings.scrub, &store::ScrubOptions::interval_s, &store::ScrubOptions::bytes_per_s));
+  const Settings settings = settings_with("paddock.maxMemoryMiB=0\npaddock.etcd.port=2379");
+  expect_initial_values(settings.znode, &znode::Options::max_txn_bytes);
+  expect_initial_values(settings.znode.limits);
+  expect_initial_values(settings.replica);
+  // Only a server that reconfigures numbers its first configuration.
+  expect_initial_values(settings.replica.engine, &zab::EngineOptions::max_txn_bytes,
+                        &zab::EngineOptions::numbers_first_config);
+  expect_initial_values(settings.replica.engine.priority);
+  expect_initial_values(settings.zookeeper);
+  expect_initial_values(settings.zookeeper.access);
+  expect_initial_values(settings.zookeeper.connection_throttle);
+  expect_initial_values(settings.zookeeper.large_requests);
+  expect_initial_values(settings.zookeeper.request_throttle);
+  expect_initial_values(settings.zookeeper.limits);
+  expect_initial_values(settings.zookeeper.answers, &zookeeper::AnswerLimits::max_bytes);
+  expect_initial_values(settings_with("paddock.keeperExtensions=true").zookeeper.answers);
+  expect_initial_values(settings.etcd.service, &etcd::ServiceOptions::enabled,
+                        &etcd::ServiceOptions::client_url);
+  expect_initial_values(settings.store, &store::StoreOptions::data_dir, &store::StoreOptions::data_log_dir);
+  expect_initial_values(settings.store.wal);
+  expect_initial_values(settings.scrub);
+}
+
+TEST_CASE("the options of the ports and the logs start with the server's defaults") {
+  const Settings settings =
+      settings_with("paddock.maxMemoryMiB=0\npaddock.etcd.port=2379\npathStats.enabled=true");
+  expect_initial_values(settings.clients);
+  expect_initial_values(settings.admin, &AdminSettings::host_name, &AdminSettings::services_path);
+  expect_initial_values(present(settings.admin.commands), &http::HttpPort::address, &http::HttpPort::port);
+  expect_initial_values(settings.etcd);
+  expect_initial_values(present(settings.etcd.port));
+  const etcd::port::Limits etcd_limits;
+  CHECK(present(settings.etcd.port).limits.max_streams == etcd_limits.max_streams);
+  CHECK(present(settings.etcd.port).limits.max_message_bytes == etcd_limits.max_message_bytes);
+  expect_initial_values(settings.discovery);
+  expect_initial_values(present(settings.path_log));
+  expect_initial_values(log_options(config_with("")).value());
+}
+
+TEST_CASE("the options between servers start with the server's defaults") {
+  config::Config config = config_with("sslQuorum=true\npaddock.followMovedPeers=false");
+  config.server_id = 1;
+  config.membership = zab::membership_of_one(ServerId{1});
+  std::vector<std::string> ignored;
+  const PeerSettings peers = peer_settings_of(config, ignored).value();
+  using Election = net::ElectionMeshOptions;
+  expect_initial_values(peers.election, &Election::hello_timeout_ms, &Election::max_half_open);
+  using Learners = net::LearnerLinksOptions;
+  expect_initial_values(peers.learners, &Learners::max_buffer, &Learners::max_half_open,
+                        &Learners::low_water_bytes);
+  expect_initial_values(present(peers.security));
+  expect_initial_values(present(peers.security).tls, &net::TlsOptions::prefix, &net::TlsOptions::is_for_peers,
+                        &net::TlsOptions::needs_revocation_source);
 }

@@ -18,6 +18,7 @@ namespace {
 ReplicaOptions options_of_three() {
   ReplicaOptions options;
   options.standalone = false;
+  options.engine.follower_commit = true;
   options.engine.self = ServerId{1};
   for (const int64_t id : {1, 2, 3}) {
     zab::Member& member = options.engine.membership.members[ServerId{id}];

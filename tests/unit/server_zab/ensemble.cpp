@@ -76,6 +76,7 @@ Membership ensemble_of(std::initializer_list<int64_t> voters, std::initializer_l
 
 Ensemble::Ensemble(int voters, int observers) {
   options.tick_ms = 100;
+  options.follower_commit = true;
   options.asks_before_bootstrap = false;
   options.init_limit_ticks = 10;
   options.sync_limit_ticks = 5;

@@ -25,6 +25,7 @@ class Stranger {
     EngineOptions options;
     options.self = ServerId{self};
     options.tick_ms = 100;
+    options.follower_commit = true;
     options.commit_cache_count = random_.below(3);
     for (int64_t id = 1; id <= 3; ++id) options.membership.members[ServerId{id}].id = ServerId{id};
     store::Recovered recovered;
