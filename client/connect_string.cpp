@@ -2,15 +2,10 @@
 
 #include "protocol/base/host_port.h"
 #include "protocol/base/paths.h"
+#include "protocol/base/text.h"
 
 namespace paddock::client {
 namespace {
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  return text;
-}
 
 Result<HostPort> parse_host(std::string_view server) {
   const bool has_brackets = server.starts_with('[');
@@ -49,7 +44,7 @@ Result<ConnectString> parse_connect_string(std::string_view text) {
   }
   while (!servers.empty()) {
     const size_t comma = servers.find(',');
-    const std::string_view server = trimmed(servers.substr(0, comma));
+    const std::string_view server = trim(servers.substr(0, comma), " ");
     servers = comma == std::string_view::npos ? std::string_view() : servers.substr(comma + 1);
     if (server.empty()) continue;
     auto host = parse_host(server);

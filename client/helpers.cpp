@@ -12,11 +12,6 @@
 namespace paddock::client {
 namespace {
 
-// Parent and name in one path; the root's children have no second slash.
-std::string child_path(const std::string& directory, std::string_view name) {
-  return (directory == "/" ? "" : directory) + "/" + std::string(name);
-}
-
 Async<Outcome<Children>> list(ClientPtr zk, std::string path, Limits limits) {
   const auto ask = [zk, path, limits] {
     return zk->under(limits).async_children(path, false, use_awaitable);

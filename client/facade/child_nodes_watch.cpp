@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
-#include "client/recipes/naming.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::facade {
 
@@ -64,7 +64,7 @@ void ChildNodesWatch::follow_listing(const Names& names) {
       record(child, ErrorCode::ok);
     };
     unread_.insert(&child);
-    child.watch.emplace(zk_, recipes::child_path(path_, name), take, error_handler(child));
+    child.watch.emplace(zk_, child_path(path_, name), take, error_handler(child));
   }
 }
 
@@ -84,7 +84,7 @@ void ChildNodesWatch::report() const {
   ChildNodes nodes;
   nodes.entries.reserve(children_.size());
   for (const auto& [name, child] : children_) {
-    if (child.err != ErrorCode::ok) return on_error_(child.err, recipes::child_path(path_, name));
+    if (child.err != ErrorCode::ok) return on_error_(child.err, child_path(path_, name));
     if (child.entry) nodes.entries.push_back(child.entry);
   }
   tell_(std::move(nodes));

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "client/facade/instance_records.h"
-#include "client/recipes/naming.h"
 #include "client/recipes/service_spellings.h"
 #include "client/recipes/watch_end.h"
 #include "protocol/base/paths.h"
@@ -115,7 +114,7 @@ void InstancesWatch::follow_instances(const std::string& path, Directory& direct
       instance.passing = node ? passing_instance(node->data) : std::nullopt;
       record(instance, ErrorCode::ok);
     };
-    instance.watch.emplace(zk_, recipes::child_path(path, name), take, error_handler(instance));
+    instance.watch.emplace(zk_, child_path(path, name), take, error_handler(instance));
   }
 }
 

@@ -7,6 +7,7 @@
 #include "client/recipes/naming.h"
 #include "client/recipes/own_node.h"
 #include "client/recipes/watch_end.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::recipes {
 namespace {

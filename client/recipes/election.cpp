@@ -2,6 +2,7 @@
 
 #include "client/recipes/line.h"
 #include "client/recipes/watch_end.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::recipes {
 namespace {

@@ -7,6 +7,7 @@
 #include "client/pipelined_reads.h"
 #include "client/recipes/follow_node.h"
 #include "client/recipes/naming.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::recipes {
 namespace {

@@ -1,6 +1,7 @@
 #include "client/recipes/lock.h"
 
 #include "client/recipes/line.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::recipes {
 namespace {

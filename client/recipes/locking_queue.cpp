@@ -4,9 +4,9 @@
 #include <set>
 
 #include "client/helpers.h"
-#include "client/recipes/naming.h"
 #include "client/recipes/queue_backlog.h"
 #include "client/recipes/watch_end.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::recipes {
 namespace {

@@ -199,8 +199,4 @@ std::string release_marker(const std::string& path) {
   return path + "-released";
 }
 
-std::string child_path(const std::string& directory, std::string_view name) {
-  return (directory == "/" ? "" : directory) + "/" + std::string(name);
-}
-
 }  // namespace paddock::recipes

@@ -97,6 +97,4 @@ std::vector<Position> one_per_contender(std::vector<Position> line);
 // watch on it tells a release from the departure of a contender that was still waiting.
 std::string release_marker(const std::string& path);
 
-std::string child_path(const std::string& directory, std::string_view name);
-
 }  // namespace paddock::recipes

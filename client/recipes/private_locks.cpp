@@ -1,6 +1,10 @@
 #include "client/recipes/private_locks.h"
 
+#include <fmt/format.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 
 #include "protocol/base/paths.h"
 
@@ -14,6 +18,12 @@ bool lets_anyone_delete(const std::vector<client::OwnedAcl>& acl) {
 }
 
 }  // namespace
+
+std::string host_and_pid() {
+  std::array<char, 256> host{};
+  ::gethostname(host.data(), host.size() - 1);
+  return fmt::format("{}:{}", host.data(), ::getpid());
+}
 
 void share_lock_parents(client::ClientOptions& options) {
   std::vector<client::OwnedAcl> shared = options.default_acl;

@@ -1,4 +1,5 @@
-// The ACL rules for the locks of a client with a login, which `paddock lock` and <paddock/paddock.h> share.
+// What `paddock lock` and <paddock/paddock.h> share: the default identifier of a contender, and the ACL rules
+// for the locks of a client with a login.
 //
 // Thread rule: the client's executor.
 #pragma once
@@ -9,6 +10,9 @@
 #include "client/coroutine.h"
 
 namespace paddock::recipes {
+
+// "host:1234". Any thread may call it.
+std::string host_and_pid();
 
 // Every user has locks in /locks, /elections and /semaphores, so the first one must not close them to the
 // others. They get options.default_acl, and the permissions to create and read for everybody.

@@ -8,6 +8,7 @@
 #include "client/recipes/naming.h"
 #include "client/recipes/queue_backlog.h"
 #include "client/recipes/watch_end.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::recipes {
 namespace {

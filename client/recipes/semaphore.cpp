@@ -8,6 +8,7 @@
 #include "client/recipes/line.h"
 #include "client/recipes/session_heartbeat.h"
 #include "client/recipes/watch_end.h"
+#include "protocol/base/paths.h"
 #include "protocol/client/sequence_end.h"
 
 namespace paddock::recipes {

@@ -4,7 +4,7 @@
 
 #include "client/helpers.h"
 #include "client/pipelined_reads.h"
-#include "client/recipes/naming.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::recipes {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "client/recipes/naming.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::recipes {
 namespace {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "client/recipes/cleanup.h"
-#include "client/recipes/naming.h"
 #include "client/recipes/own_node.h"
 #include "client/recipes/service_spellings.h"
 #include "client/recipes/watch_end.h"

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "client/recipes/hold.h"
-#include "client/recipes/naming.h"
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
 

@@ -9,9 +9,9 @@
 
 #include "client/helpers.h"
 #include "client/recipes/lock.h"
-#include "client/recipes/naming.h"
 #include "client/recipes/persistent_node.h"
 #include "client/recipes/watch.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::recipes {
 namespace {

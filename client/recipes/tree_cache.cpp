@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "client/pipelined_reads.h"
-#include "client/recipes/naming.h"
 #include "client/recipes/watch_end.h"
 #include "protocol/base/paths.h"
 

@@ -1,15 +1,8 @@
 #include "client/recipes/uri_spec.h"
 
+#include "protocol/base/text.h"
+
 namespace paddock::recipes {
-namespace {
-
-std::string_view trimmed(std::string_view text) {
-  const size_t first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
-}
-
-}  // namespace
 
 std::optional<UriSpec> UriSpec::parse(std::string_view text) {
   UriSpec spec;
@@ -17,7 +10,7 @@ std::optional<UriSpec> UriSpec::parse(std::string_view text) {
   while (!text.empty()) {
     const size_t brace = text.find_first_of("{}");
     const std::string_view token = text.substr(0, brace);
-    if (!token.empty()) spec.parts.push_back({std::string(inside ? trimmed(token) : token), inside});
+    if (!token.empty()) spec.parts.push_back({std::string(inside ? trim(token, " \t\r\n") : token), inside});
     if (brace == std::string_view::npos) break;
     const bool opens = text[brace] == '{';
     if (opens == inside) return std::nullopt;

@@ -2,6 +2,7 @@
 // All functions are pure and take UTF-8 bytes as they came from the wire.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace paddock {
@@ -19,6 +20,11 @@ std::string_view parent_path(std::string_view path);
 
 // "/a/b" -> "b". Requires: path holds a '/'.
 std::string_view last_component(std::string_view path);
+
+// "/a", "b" -> "/a/b"; "/", "b" -> "/b".
+inline std::string child_path(std::string_view parent, std::string_view name) {
+  return std::string(parent == "/" ? std::string_view() : parent).append("/").append(name);
+}
 
 // "/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config": cannot be deleted.
 bool is_special_path(std::string_view path);

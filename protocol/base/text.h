@@ -1,4 +1,4 @@
-// Small text work that parsers of settings and configurations need.
+// Small text functions for parsers and messages. Pure.
 #pragma once
 
 #include <charconv>
@@ -10,8 +10,7 @@
 
 namespace paddock {
 
-inline std::string_view trim(std::string_view text) {
-  const std::string_view blanks = " \t\r\n\f";
+inline std::string_view trim(std::string_view text, std::string_view blanks = " \t\r\n\f") {
   const size_t begin = text.find_first_not_of(blanks);
   if (begin == std::string_view::npos) return {};
   return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
@@ -47,6 +46,20 @@ inline std::string to_upper(std::string_view text) {
   std::string upper(text);
   for (char& c : upper) c = static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
   return upper;
+}
+
+// "1 key", "2 keys".
+inline std::string counted(int64_t count, std::string_view noun) {
+  return std::to_string(count).append(" ").append(noun).append(count == 1 ? "" : "s");
+}
+
+// Quotes `text` for a POSIX shell, if it needs that. An empty text stays empty.
+inline std::string shell_word(std::string_view text) {
+  if (to_lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789/._-+:@,=") == std::string::npos)
+    return std::string(text);
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return word + "'";
 }
 
 // The whole text as a signed number in `base`, as Long.parseLong reads it.

@@ -14,12 +14,6 @@ constexpr auto kTypes = std::to_array<std::string_view>(
      "GENERATION", "GIVENNAME",    "INITIALS", "IP",     "L",           "O",     "OU",
      "S",          "SERIALNUMBER", "ST",       "STREET", "SURNAME",     "T",     "UID"});
 
-std::string_view trimmed(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
-}
-
 bool is_number(std::string_view text) {
   if (text.starts_with("OID.")) text.remove_prefix(4);
   const auto dots = std::count(text.begin(), text.end(), '.');
@@ -29,7 +23,7 @@ bool is_number(std::string_view text) {
 }
 
 bool is_type(std::string_view text) {
-  const std::string upper = to_upper(trimmed(text));
+  const std::string upper = to_upper(trim(text, " "));
   return std::find(kTypes.begin(), kTypes.end(), upper) != kTypes.end() || is_number(upper);
 }
 
@@ -62,7 +56,7 @@ bool is_kerberos_name(std::string_view name) {
 }
 
 bool is_distinguished_name(std::string_view name) {
-  if (trimmed(name).empty()) return true;
+  if (trim(name, " ").empty()) return true;
   while (true) {
     const size_t equals = name.find('=');
     if (equals == std::string_view::npos || !is_type(name.substr(0, equals))) return false;

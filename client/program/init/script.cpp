@@ -5,14 +5,6 @@
 
 namespace paddock::client::init {
 
-std::string shell_word(std::string_view text) {
-  if (to_lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789/._-:=@") == std::string::npos)
-    return std::string(text);
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 void Script::add(const std::string& purpose, std::string command) {
   if (plan_.steps.empty() || plan_.steps.back().purpose != purpose) add_note(purpose);
   plan_.steps.back().commands.push_back(std::move(command));

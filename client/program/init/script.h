@@ -7,11 +7,9 @@
 #include <vector>
 
 #include "client/program/init/plan.h"
+#include "protocol/base/text.h"
 
 namespace paddock::client::init {
-
-// Quoted for a POSIX shell, if it needs that.
-std::string shell_word(std::string_view text);
 
 class Script {
  public:

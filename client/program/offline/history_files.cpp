@@ -6,6 +6,7 @@
 
 #include "client/program/offline/held_history.h"
 #include "client/program/offline/stopped_store.h"
+#include "protocol/base/text.h"
 #include "server/etcd/transfer/restored_header.h"
 #include "server/recovery/forced_recovery.h"
 #include "server/store/directory/directory_lock.h"
@@ -58,7 +59,7 @@ Status expect_own_log(const DataDirs& dirs, const StoreDirectories& store) {
     return make_fault("{} belongs to another server; check --log-dir", store.log);
   if (data->has_log() || log->exists) return ok_status();
   return make_fault("{} does not exist; check --log-dir. If the log is lost, use --log-dir {}", store.log,
-                    store::shell_word(dirs.data_dir));
+                    shell_word(dirs.data_dir));
 }
 
 // Locks the store of that name, which must exist and have its log. A log alone is a store too.

@@ -72,7 +72,7 @@ class ImportReader {
     if (node.path == "/zookeeper") std::erase(children, "config");
     if (has_keeper_nodes_ && node.path == "/") std::erase(children, "keeper");
     for (const std::string& name : children) {
-      const std::string path = tree::join_path(node.path, name);
+      const std::string path = child_path(node.path, name);
       if (!name.empty() && name.find('/') == std::string::npos && is_valid_path(path)) continue;
       return tree::failure(
           fmt::format("The path {:?} is not valid in ZooKeeper. Rename or delete that node", path));

@@ -471,7 +471,7 @@ class Writer {
         report_.short_counters.push_back(*counter);
         continue;
       }
-      const TxnOp create{OpCode::create, join_path(counter->path, scratch_name_), "", -1, {}};
+      const TxnOp create{OpCode::create, child_path(counter->path, scratch_name_), "", -1, {}};
       const TxnOp remove{OpCode::remove, create.path, {}, -1, {}};
       const int64_t at_once = std::clamp(static_cast<int64_t>(kCreatedPathsAtOnceBytes / create.path.size()),
                                          int64_t{1}, kCreationsAtOnce);
@@ -680,7 +680,7 @@ class Copier {
     }
     if (Error error = server_reader(session_)(parents)) return error;
     for (const Visit& parent : parents) {
-      for (const std::string& name : parent.children) unwanted_.insert(join_path(parent.node.path, name));
+      for (const std::string& name : parent.children) unwanted_.insert(child_path(parent.node.path, name));
     }
     for (const Node& node : wanted) unwanted_.erase(node.path);
     return {};

@@ -25,10 +25,6 @@ bool Node::is_ephemeral() const {
   return stat.ephemeral_owner != 0 && stat.ephemeral_owner != kContainerOwner && stat.num_children == 0;
 }
 
-std::string join_path(const std::string& parent, const std::string& name) {
-  return parent == "/" ? "/" + name : parent + "/" + name;
-}
-
 std::string path_in(std::string_view root, std::string_view relative) {
   std::string path(root.size() == 1 && !relative.empty() ? std::string_view() : root);
   path += relative;

@@ -66,7 +66,6 @@ inline Error failure(std::string message) {
   return Failure{.message = std::move(message)};
 }
 
-std::string join_path(const std::string& parent, const std::string& name);
 // Convert between an absolute path and one relative to `root`, which is "" for the root and "/a" below it.
 std::string path_in(std::string_view root, std::string_view relative);
 std::string path_below(std::string_view root, std::string_view path);

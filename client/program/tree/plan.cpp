@@ -129,7 +129,7 @@ class Planner {
     if ((name == "sessions" && consul_locks::is_session(node.bytes())) ||
         (name == "receipts" && node.is_ephemeral() && context_.key_bases.contains(base))) {
       for (const std::string_view directory : consul_locks::kStateDirectories)
-        context_.records.insert(join_path(std::string(base), std::string(directory)));
+        context_.records.insert(child_path(base, directory));
     }
     // Old copies would list hosts as dead that have left, and removed ones would hide dead hosts.
     if (name == "nodes" && base.ends_with(services::kKnownSuffix) &&

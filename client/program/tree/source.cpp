@@ -6,6 +6,8 @@
 #include <cstring>
 #include <list>
 
+#include "protocol/base/paths.h"
+
 namespace paddock::client::tree {
 namespace {
 
@@ -96,7 +98,7 @@ Error walk(std::vector<std::string> roots, const Reader& read, const Take& take,
       if (names.empty()) continue;
       if (!std::is_sorted(names.begin(), names.end())) std::sort(names.begin(), names.end());
       unread.push_back(
-          {join_path(node.path, ""), std::move(names), waiting.emplace(positions[i]), levels - 1});
+          {child_path(node.path, ""), std::move(names), waiting.emplace(positions[i]), levels - 1});
     }
     std::reverse(unread.begin() + older, unread.end());
     if (Error error = deliver_until(unread.empty() ? waiting.end() : unread.back().end)) return error;

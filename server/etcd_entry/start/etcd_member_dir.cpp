@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "protocol/base/text.h"
 #include "server/etcd_entry/start/etcd_earlier_layout.h"
 #include "server/etcd_entry/start/etcd_files.h"
 #include "server/etcd_entry/start/etcd_quarantine.h"
@@ -19,7 +20,7 @@ namespace {
 using etcd_entry::MemberAction;
 
 std::string command_to_rename(const std::string& from, const std::string& to) {
-  return fmt::format("mv {} {}", store::shell_word(from), store::shell_word(to));
+  return fmt::format("mv {} {}", shell_word(from), shell_word(to));
 }
 
 }  // namespace
@@ -101,8 +102,8 @@ std::string EtcdMemberDir::command_to_continue() const {
   const std::string database = layout_.database();
   return fmt::format("{} && echo {} >{}",
                      is_present(database) ? command_to_rename(database, database + ".unused")
-                                          : "mkdir -p " + store::shell_word(layout_.snap()),
-                     stamp_line({kLayoutId}), store::shell_word(database));
+                                          : "mkdir -p " + shell_word(layout_.snap()),
+                     stamp_line({kLayoutId}), shell_word(database));
 }
 
 std::string EtcdMemberDir::command_to_start_empty() const {

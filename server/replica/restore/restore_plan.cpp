@@ -23,10 +23,6 @@ constexpr std::string_view kPartialMark = "/paddock-etcd/restoring";
 static_assert(znode::is_reserved_path(kPartialMark));
 constexpr int kMostRepeats = 3;
 
-std::string child_path(const std::string& parent, std::string_view name) {
-  return (parent == "/" ? "" : parent) + "/" + std::string(name);
-}
-
 // A create raises its parent's number and never lowers it, so one that has wrapped around comes back as the
 // last one in front of that.
 int32_t reachable(int32_t cversion) {

@@ -13,13 +13,14 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "protocol/base/text.h"
 
 namespace paddock::store {
 
@@ -135,18 +136,6 @@ inline std::string wal_directory(const StoreDirectories& directories, uint64_t b
 // In dataLogDir, it announces the segment that begins after `zxid` (log/log_retention.h).
 inline std::string announcement_name(int64_t zxid) {
   return fmt::format("{:016x}.next", zxid);
-}
-
-// Quotes `text` for a POSIX shell, if it needs that.
-inline std::string shell_word(const std::string& text) {
-  const auto is_plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-           std::string_view("/._-+:@,=").find(c) != std::string_view::npos;
-  };
-  if (std::ranges::all_of(text, is_plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
 }
 
 // A server's dataDir and dataLogDir. Paths are compared as text; see resolve_dirs() in survey.h.

@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "protocol/base/text.h"
+
 namespace paddock::store {
 namespace {
 

@@ -41,7 +41,7 @@ class ContenderReader {
       return std::find(names.begin(), names.end(), name) != names.end();
     };
     if (has("leases") || has("locks"))
-      return semaphore(recipes::child_path(path, "leases"), recipes::child_path(path, "locks"));
+      return semaphore(child_path(path, "leases"), child_path(path, "locks"));
     if (path != "/" && error_ == ErrorCode::ok && succeeded(zk_.exists(path + "-__lock__").err))
       return semaphore(path, path + "-__lock__");
     return {};
@@ -66,11 +66,11 @@ class ContenderReader {
   Contenders queue(const std::string& path, const std::vector<std::string>& names) {
     std::vector<Position> line = recipes::places(names);
     Contenders found;
-    for (const Position& position : line) found.push_back({recipes::child_path(path, position.name)});
+    for (const Position& position : line) found.push_back({child_path(path, position.name)});
     std::map<std::string, NodeData> contents;
     for (Contender& read : with_content(found)) contents[read.node] = std::move(read.content);
     const auto content_of = [&](const Position& position) {
-      return contents.find(recipes::child_path(path, position.name));
+      return contents.find(child_path(path, position.name));
     };
     std::erase_if(line, [&](const Position& position) { return content_of(position) == contents.end(); });
     for (Position& position : line) {
@@ -90,8 +90,7 @@ class ContenderReader {
   // The contenders of a semaphore wait in the queue of its internal lock.
   Contenders semaphore(const std::string& leases, const std::string& guard) {
     Contenders holders;
-    for (const std::string& name : children(leases))
-      holders.push_back({recipes::child_path(leases, name), true});
+    for (const std::string& name : children(leases)) holders.push_back({child_path(leases, name), true});
     holders = with_content(holders);
     std::sort(holders.begin(), holders.end(), [](const Contender& a, const Contender& b) {
       return a.content.stat.czxid < b.content.stat.czxid;

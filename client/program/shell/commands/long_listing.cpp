@@ -10,6 +10,7 @@
 #include "client/program/shell/shell.h"
 #include "client/program/shell/trees/subtree.h"
 #include "client/program/shell/trees/zk_past.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -26,7 +27,7 @@ struct LongListing {
 
 std::vector<std::string> sorted_child_paths(const std::string& parent, std::vector<std::string> names) {
   std::ranges::sort(names);
-  for (std::string& name : names) name = join_path(parent, name);
+  for (std::string& name : names) name = child_path(parent, name);
   return names;
 }
 

@@ -15,6 +15,7 @@
 #include "client/program/shell/output/json_forms.h"
 #include "client/program/shell/output/progress.h"
 #include "client/program/shell/shell.h"
+#include "protocol/base/text.h"
 #include "protocol/reports/voters.h"
 
 namespace paddock::client::shell {
@@ -27,10 +28,6 @@ constexpr auto kAskAgain = std::chrono::milliseconds(50);
 constexpr int64_t kDrainPatienceMs = 10'000;
 // Behind that: the last clients go, and the lead.
 constexpr auto kEndOfDraining = std::chrono::seconds(60);
-
-std::string counted(int64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
 
 std::string servers_text(const std::vector<int64_t>& ids) {
   std::string text = ids.size() == 1 ? "server" : "servers";

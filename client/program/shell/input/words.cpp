@@ -1,7 +1,8 @@
 #include "client/program/shell/input/words.h"
 
 #include <algorithm>
-#include <cctype>
+
+#include "protocol/base/text.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -13,15 +14,7 @@ bool is_quote(char c) {
 }
 
 std::string quoted_word(const std::string& word, bool for_prompt) {
-  const bool is_plain = std::all_of(word.begin(), word.end(), [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("/.,:_-@=").find(static_cast<char>(c)) != std::string_view::npos;
-  });
-  if (is_plain) return word;
-  if (for_prompt && word.find('\'') != std::string::npos) return '"' + word + '"';
-  std::string text = "'";
-  for (const char c : word) text += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return text + '\'';
+  return for_prompt && word.find('\'') != std::string::npos ? '"' + word + '"' : shell_word(word);
 }
 
 }  // namespace

@@ -1,8 +1,5 @@
 // The commands `lock`, `elect` and `semaphore` (guard.h).
-#include <unistd.h>
-
 #include <array>
-#include <boost/asio/ip/host_name.hpp>
 #include <cstdlib>
 
 #include "client/program/shell/programs/commands.h"
@@ -25,11 +22,6 @@ before the session can expire, even if paddock itself is killed or stopped. The 
 Exit codes: the command's own; 123 the lock was lost and the command was stopped; 124 the lock was not acquired
 within --wait; 125 invalid arguments, no server, or a request was rejected; 127 the command could not be run.)";
 
-std::string host_and_pid() {
-  boost::system::error_code ignored;
-  return fmt::format("{}:{}", boost::asio::ip::host_name(ignored), ::getpid());
-}
-
 bool is_negative_number(const std::string& text) {
   char* end = nullptr;
   return std::strtod(text.c_str(), &end) < 0 && *end == '\0';
@@ -38,7 +30,7 @@ bool is_negative_number(const std::string& text) {
 Status read_guard_flags(const Arguments& arguments, GuardOptions& guard) {
   using recipes::Naming;
   cli::FlagReader reader(arguments);
-  guard.identifier = arguments.text("--id", host_and_pid());
+  guard.identifier = arguments.text("--id", recipes::host_and_pid());
   if (arguments.has("--leases")) guard.leases = reader.integer("--leases", 1, INT32_MAX, 1);
   guard.min_hold_ms = reader.duration_ms("--min-hold", 0);
   // A contender that waited would run the job again.

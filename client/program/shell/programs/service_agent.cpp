@@ -12,8 +12,8 @@
 #include "client/program/shell/programs/event_loop.h"
 #include "client/program/shell/programs/guard.h"
 #include "client/program/shell/programs/supervisor.h"
-#include "client/recipes/naming.h"
 #include "client/recipes/service_registration.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -37,8 +37,7 @@ class ServiceAgent {
   ServiceAgent(boost::asio::io_context& io, ClientPtr zk, ServiceAgentOptions options,
                const Supervisor* supervisor)
       : options_(std::move(options)),
-        path_(recipes::child_path(recipes::child_path(options_.base, options_.instance.name),
-                                  options_.instance.id)),
+        path_(child_path(child_path(options_.base, options_.instance.name), options_.instance.id)),
         zk_(std::move(zk)),
         supervisor_(supervisor),
         wake_(io.get_executor()),

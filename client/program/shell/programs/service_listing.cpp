@@ -13,7 +13,6 @@
 #include "client/program/shell/output/errors.h"
 #include "client/program/shell/output/standard_output.h"
 #include "client/program/shell/output/text_forms.h"
-#include "client/recipes/naming.h"
 #include "client/recipes/tree_cache.h"
 #include "protocol/base/host_port.h"
 #include "protocol/base/paths.h"
@@ -73,8 +72,7 @@ class ServiceReader {
     std::vector<std::string> paths;
     for (size_t i = 0; i < parents.size(); ++i) {
       if (!succeeded(lists[i].err, parents[i], is_required)) continue;
-      for (const std::string& name : lists[i].value.names)
-        paths.push_back(recipes::child_path(parents[i], name));
+      for (const std::string& name : lists[i].value.names) paths.push_back(child_path(parents[i], name));
     }
     std::sort(paths.begin(), paths.end());
     return paths;
@@ -248,7 +246,7 @@ ExitCode list_services(const ConnectString& servers, const ClientOptions& client
 
 ExitCode show_service(const ConnectString& servers, const ClientOptions& client, const ServiceQuery& query) {
   ServiceReader reader(servers, client, query);
-  const std::string directory = recipes::child_path(query.base, *query.name);
+  const std::string directory = child_path(query.base, *query.name);
   const auto records = reader.records(reader.child_paths({directory}, true));
   if (reader.failed()) return reader.finish();
   for (const auto& [path, record] : records) {
@@ -271,7 +269,7 @@ ExitCode show_service(const ConnectString& servers, const ClientOptions& client,
 ExitCode watch_services(const ConnectString& servers, const ClientOptions& client,
                         const ServiceQuery& query) {
   ServiceReader reader(servers, client, query);
-  const std::string root = query.name ? recipes::child_path(query.base, *query.name) : query.base;
+  const std::string root = query.name ? child_path(query.base, *query.name) : query.base;
   reader.child_paths({root}, true);  // the cache would treat a denied read as an empty list
   if (reader.failed()) return reader.finish();
   {

@@ -32,8 +32,8 @@ bool look_the_same(const Seat& a, const Seat& b, const std::string& whole) {
 // Whether what is created there is seen here. Where nothing may be created: yes, to be on the safe side.
 bool share_nodes(const Seat& here, const Seat& there, const std::string& whole) {
   const std::string probe = "paddock-" + make_guid();
-  const std::string made = join_path(seen_by(there, whole), probe);
-  const std::string seen = join_path(seen_by(here, whole), probe);
+  const std::string made = child_path(seen_by(there, whole), probe);
+  const std::string seen = child_path(seen_by(here, whole), probe);
   const auto created = there.zk.call<Created>([=](Client& client, Callback<Created> done) {
     client.create(made, "", CreateOptions(CreateMode::ephemeral), std::move(done));
   });

@@ -9,8 +9,6 @@
 
 namespace paddock::client::shell {
 
-using tree::join_path;
-
 // How many levels `path` lies below `root`. Requires: it is at or below it.
 size_t depth_below(std::string_view root, std::string_view path);
 // False for the marks of containers and TTL nodes.
