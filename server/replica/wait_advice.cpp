@@ -10,6 +10,7 @@
 #include <tuple>
 #include <vector>
 
+#include "protocol/base/text.h"
 #include "server/store/directory/layout.h"
 
 namespace paddock::replica {
@@ -134,8 +135,7 @@ std::string last_resort(const WaitState& state) {
   return fmt::format(
       "force recovery, which loses any acknowledged write after zxid {:#x}. Leave server {} running, and run "
       "this there: paddock histories continue {}",
-      state.reachable.at(state.self).log.position.zxid.value, state.self.value,
-      store::shell_word(state.data_dir));
+      state.reachable.at(state.self).log.position.zxid.value, state.self.value, shell_word(state.data_dir));
 }
 
 // For a wait that lost or copied data causes.
