@@ -51,6 +51,7 @@ std::string ack_epoch_data(int32_t current_epoch, Zxid position, int32_t release
 LoneEngine::LoneEngine(int64_t self, int64_t members) {
   options.self = ServerId{self};
   options.tick_ms = 100;
+  options.follower_commit = true;
   options.asks_before_bootstrap = false;
   recovered.initialized = true;
   for (int64_t id = 1; id <= members; ++id) options.membership.members[ServerId{id}].id = ServerId{id};
