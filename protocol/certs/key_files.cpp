@@ -376,10 +376,6 @@ Result<Keys> load_keys(const KeyFile& file, const std::string& setting) {
   });
 }
 
-Result<KeyAndChain> load_key(const KeyFile& file, const std::string& setting) {
-  return best_key(load_keys(file, setting));
-}
-
 Result<TrustStore> load_trust_store(const KeyFile& file, const std::string& setting) {
   return load(file, setting, read_trust_store);
 }
