@@ -1,35 +1,14 @@
 #include "protocol/base/paths.h"
 
 #include <array>
+#include <boost/nowide/utf/utf.hpp>
 #include <cstdint>
 #include <cstring>
-#include <optional>
 
 #include "protocol/base/check.h"
 
 namespace paddock {
 namespace {
-
-// The next code point of at most three bytes, or nothing where the bytes are no valid UTF-8 of that length.
-std::optional<uint32_t> next_code_point(std::string_view& rest) {
-  auto byte_at = [&](size_t i) { return static_cast<uint8_t>(rest[i]); };
-  auto continues = [&](size_t i) { return i < rest.size() && (byte_at(i) & 0xc0) == 0x80; };
-  const uint8_t lead = byte_at(0);
-  uint32_t point = 0;
-  size_t length = 0;
-  if (lead < 0x80) {
-    point = lead, length = 1;
-  } else if (lead >= 0xc2 && lead < 0xe0 && continues(1)) {
-    point = (lead & 0x1fu) << 6 | (byte_at(1) & 0x3fu), length = 2;
-  } else if (lead >= 0xe0 && lead < 0xf0 && continues(1) && continues(2)) {
-    point = (lead & 0x0fu) << 12 | (byte_at(1) & 0x3fu) << 6 | (byte_at(2) & 0x3fu), length = 3;
-    if (point < 0x800) return std::nullopt;
-  } else {
-    return std::nullopt;
-  }
-  rest.remove_prefix(length);
-  return point;
-}
 
 bool is_legal_code_point(uint32_t point) {
   return point > 0x1f && !(point >= 0x7f && point <= 0x9f) && !(point >= 0xd800 && point <= 0xf8ff) &&
@@ -53,9 +32,9 @@ bool is_printable_ascii(std::string_view text) {
 
 bool has_legal_characters(std::string_view path) {
   if (path.size() >= sizeof(uint64_t) && is_printable_ascii(path)) return true;
-  while (!path.empty()) {
-    const std::optional<uint32_t> point = next_code_point(path);
-    if (!point || !is_legal_code_point(*point)) return false;
+  for (auto next = path.begin(); next != path.end();) {
+    // Ill-formed bytes yield a value above every code point.
+    if (!is_legal_code_point(boost::nowide::utf::utf_traits<char>::decode(next, path.end()))) return false;
   }
   return true;
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <optional>
 
+#include "protocol/base/utf8.h"
 #include "protocol/config/text_file.h"
 
 namespace paddock::config {

@@ -9,9 +9,6 @@ namespace paddock::json {
 
 inline constexpr std::string_view kReplacementCharacter = "\xef\xbf\xbd";  // U+FFFD
 
-// True if `bytes` can be a string of JSON without a change.
-bool is_utf8(std::string_view bytes);
-
 // Returns the JSON `text` with U+FFFD for each invalid byte and each escape of a lone surrogate, as Go's
 // encoding/json reads it. Returns nothing if it has neither.
 std::optional<std::string> replace_broken_text(std::string_view text);

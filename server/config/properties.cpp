@@ -1,6 +1,8 @@
 // Java's Properties.load, on bytes: what Java reads as Latin-1 stays the bytes that it was, so a path in
 // UTF-8 arrives as written.
-#include "protocol/config/text_file.h"
+#include <charconv>
+
+#include "protocol/base/utf8.h"
 #include "server/config/config.h"
 
 namespace paddock::config {
@@ -50,12 +52,7 @@ class NaturalLines {
 bool append_unicode(std::string& out, std::string_view digits) {
   if (digits.size() < 4) return false;
   uint32_t unit = 0;
-  for (const char c : digits.substr(0, 4)) {
-    const std::string_view hex = "0123456789abcdef";
-    const size_t digit = hex.find(static_cast<char>(c >= 'A' && c <= 'F' ? c - 'A' + 'a' : c));
-    if (digit == std::string_view::npos) return false;
-    unit = unit * 16 + static_cast<uint32_t>(digit);
-  }
+  if (std::from_chars(digits.data(), digits.data() + 4, unit, 16).ptr != digits.data() + 4) return false;
   append_utf8(out, unit);
   return true;
 }

@@ -35,10 +35,10 @@ class Configuration(ServerCase):
         self.assertIn("tickTime=1900\nmaxClientCnxns=7\n", clean[1])
         for end in ("\n", "\r\n", "\r"):
             text = end.join(self.lines)
-            for coding in ("utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"):
+            for coding in ("utf-8", "utf-16-le", "utf-16-be"):
                 for first in (text, f"# ours{end}{end}{text}{end}{end}"):
                     with self.subTest(end=end, coding=coding):
-                        self.assertEqual(self.check(first.encode(coding)), clean)
+                        self.assertEqual(self.check(("\ufeff" + first).encode(coding)), clean)
         for separator in (" = ", ":", "\t", " "):
             with self.subTest(separator=separator):
                 self.assertEqual(self.check("\n".join(line.replace("=", separator) for line in self.lines)), clean)

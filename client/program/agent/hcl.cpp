@@ -227,7 +227,7 @@ Status validate_json(std::string_view text) {
 
 Result<HclValue> parse_hcl(std::string_view text, Syntax syntax) {
   if (text.size() > json::kMaxBytes) return make_fault("1: the file has more than {} bytes", json::kMaxBytes);
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
+  text = config::without_utf8_mark(text);
   if (trim(text).empty()) return HclValue{};
   if (const int line = config::first_legacy_line(text)) return make_fault("{}: the text is not UTF-8", line);
   const std::string lines = with_line_feeds(text);

@@ -10,6 +10,7 @@
 #include "client/program/shell/shell.h"
 #include "client/program/shell/trees/tree_drawing.h"
 #include "client/program/shell/trees/usage.h"
+#include "protocol/base/utf8.h"
 #include "server/inspect/stored_tree.h"
 
 namespace paddock::client::tools {
@@ -129,9 +130,9 @@ std::vector<OwnedAcl> acl_of(const TreeOnDisk& tree, znode::NodeIndex node) {
 
 std::string plain_node(const tree::Node& node, const jute::Buffer& data) {
   const std::string_view bytes = data.view();
-  const std::string text = data.is_null()          ? "null"
-                           : shell::is_utf8(bytes) ? std::string(bytes)
-                                                   : fmt::format("(binary, {} bytes)", bytes.size());
+  const std::string text = data.is_null()   ? "null"
+                           : is_utf8(bytes) ? std::string(bytes)
+                                            : fmt::format("(binary, {} bytes)", bytes.size());
   return fmt::format("{}\n{}\n{}\n", node.path, shell::stat_text(node.stat), text);
 }
 

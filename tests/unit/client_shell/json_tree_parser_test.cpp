@@ -49,7 +49,7 @@ TEST_CASE("input that is not a complete list of nodes is rejected") {
   CHECK_THAT(tree_error("[]"), Catch::StartsWith("line 1: the list is empty"));
   CHECK_THAT(tree_error(kRootLine), Catch::StartsWith("line 2: invalid JSON: unexpected end of input"));
   CHECK(tree_error(R"([{"path":"","data":""}])" + std::string("\0x", 2)) ==
-        "line 1: invalid JSON: a zero byte");
+        "line 1: invalid JSON: a zero byte; save the file as UTF-8");
 }
 
 TEST_CASE("the line of an error is right after many pieces of input") {
@@ -63,9 +63,10 @@ TEST_CASE("a JSON tree is read in any order and in the encodings of editors") {
   std::string utf16;
   for (const char c : text) utf16 += {c, '\0'};
   const std::vector<tree::Node> expected = {{"", "x"}, {"/a", std::nullopt}};
-  for (const std::string& saved : {text, "\xef\xbb\xbf" + text, utf16, "\xff\xfe" + utf16}) {
+  for (const std::string& saved : {text, "\xef\xbb\xbf" + text, "\xff\xfe" + utf16}) {
     CHECK(parse_json_tree(saved).value() == expected);
   }
+  CHECK_THAT(tree_error(utf16), Catch::EndsWith("save the file as UTF-8"));
 }
 
 TEST_CASE("the destination decides about missing parents and unusual names") {

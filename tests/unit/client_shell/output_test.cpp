@@ -74,15 +74,6 @@ TEST_CASE("bytes that are no text do not break JSON") {
   CHECK(object["data"].is_null());
 }
 
-TEST_CASE("UTF-8 is told from what only looks like it") {
-  CHECK(is_utf8("plain \xc3\xa9 \xe2\x82\xac \xf0\x9f\x98\x80"));
-  for (const char* wrong :
-       {"\x80", "\xc3", "\xc0\xaf", "\xe0\x80\xaf", "\xed\xa0\x80", "\xf4\x90\x80\x80", "\xff"}) {
-    INFO(wrong);
-    CHECK_FALSE(is_utf8(wrong));
-  }
-}
-
 TEST_CASE("colours are for terminals, and never part of JSON") {
   const auto printed = [](Format format, bool colours) {
     std::string text;

@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <random>
 
-#include "protocol/config/text_file.h"
+#include "protocol/base/utf8.h"
 
 namespace paddock::client::shell {
 
@@ -27,10 +27,9 @@ TEST_CASE("any bytes pass through the line editor and its output unchanged") {
     for (size_t left = random() % 8; left > 0; --left) bytes += kBytes[random() % kBytes.size()];
     const std::wstring characters = to_characters(bytes);
     std::string output;
-    for (const wchar_t character : characters)
-      config::append_utf8(output, std::bit_cast<uint32_t>(character));
+    for (const wchar_t character : characters) append_utf8(output, std::bit_cast<uint32_t>(character));
     REQUIRE(to_bytes(characters) == bytes);
-    REQUIRE(config::first_legacy_line(output) == 0);
+    REQUIRE(is_utf8(output));
     REQUIRE(restore_bytes(output) == bytes);
   }
 }

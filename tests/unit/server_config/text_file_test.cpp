@@ -33,7 +33,10 @@ TEST_CASE("text is the same however an editor has saved it") {
   CHECK(decoded("\xef\xbb\xbf" + text) == text);
   for (const bool little : {true, false}) {
     CHECK(decoded(utf16(wide, little, true)) == text);
-    CHECK(decoded(utf16(wide, little, false)) == text);
+    CHECK_THAT(decoded(utf16(wide, little, false)), Catch::EndsWith("save it as UTF-8"));
+    const std::u16string halves = {0xd83d, u'\n', 0xde00, 0xd83d};
+    CHECK(decoded(utf16(halves, little, true) + "x") == "\xef\xbf\xbd\n\xef\xbf\xbd\xef\xbf\xbd");
+    CHECK(decoded(utf16(u"", little, true)).empty());
   }
   CHECK(decoded("").empty());
 }
@@ -43,6 +46,7 @@ TEST_CASE("bytes of a code page stay, and their line is known") {
   CHECK(first_legacy_line("a=\xc3\xa4\r\nb=\xe4") == 2);
   CHECK(first_legacy_line("a=\xc3\xa4\rb=1\rc=\xe4") == 3);
   CHECK(first_legacy_line("a=\xc3\xa4") == 0);
+  CHECK(first_legacy_line("a=\xed\xa0\xb0") == 1);  // Latin-1 that looks like a surrogate
 }
 
 TEST_CASE("what no editor writes is refused with its line") {

@@ -16,7 +16,7 @@
 #include "client/program/shell/output/text_forms.h"
 #include "client/program/shell/shell.h"
 #include "protocol/base/paths.h"
-#include "protocol/json/unicode.h"
+#include "protocol/base/utf8.h"
 #include "protocol/reports/load_ranking.h"
 
 namespace paddock::client::shell {
@@ -308,7 +308,7 @@ ExitCode run_limit(Shell& shell, const Arguments& arguments) {
     return shell.wrong_usage(is_list ? "limit list: too many arguments"
                                      : "limit " + task + ": expected a path, an address or a user");
   // With a replaced character, the limit would apply to another name.
-  if (!is_list && !json::is_utf8(arguments.at(1)))
+  if (!is_list && !is_utf8(arguments.at(1)))
     return shell.wrong_usage("limit: the name is not valid UTF-8; give the client's address instead");
   Inquiry inquiry(shell);
   if (const ExitCode code = inquiry.begin(arguments, arguments.text("--at")); code != ExitCode::ok)

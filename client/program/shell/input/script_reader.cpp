@@ -12,9 +12,8 @@ namespace paddock::client::shell {
 bool ScriptReader::next(std::string& line) {
   if (fault_ || !(decoded_ ? read_decoded(line) : read_raw(line))) return false;
   if (++lines_ == 1) {
-    if (line.starts_with("\xef\xbb\xbf")) line.erase(0, 3);
-    const bool is_utf16 = line.starts_with("\xff\xfe") || line.starts_with("\xfe\xff");
-    if (is_utf16 && !(decode_rest(line) && read_decoded(line))) return false;
+    line = config::without_utf8_mark(line);
+    if (config::has_utf16_mark(line) && !(decode_rest(line) && read_decoded(line))) return false;
   }
   if (line.ends_with('\n')) line.pop_back();
   if (line.ends_with('\r')) line.pop_back();

@@ -1,10 +1,8 @@
 #include "client/program/shell/input/typed_text.h"
 
-#include <algorithm>
 #include <cstdint>
-#include <optional>
 
-#include "protocol/config/text_file.h"
+#include "protocol/base/utf8.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -16,46 +14,21 @@ bool stands_for_byte(uint32_t point) {
   return point >= kRawByteBase + 0x80 && point <= kRawByteBase + 0xFF;
 }
 
-bool is_trailing_byte(char byte) {
-  return (static_cast<uint8_t>(byte) & 0xC0U) == 0x80;
-}
-
-size_t announced_length(char first) {
-  const auto byte = static_cast<uint8_t>(first);
-  return byte < 0xC2 || byte > 0xF4 ? 1 : byte < 0xE0 ? 2 : byte < 0xF0 ? 3 : 4;
-}
-
-// The code point of the well-formed multi-byte sequence at the front.
-std::optional<uint32_t> leading_code_point(std::string_view bytes) {
-  const size_t length = announced_length(bytes.front());
-  if (length == 1 || bytes.size() < length) return std::nullopt;
-  uint32_t point = static_cast<uint8_t>(bytes.front()) & (0x7FU >> length);
-  for (const char byte : bytes.substr(1, length - 1)) {
-    if (!is_trailing_byte(byte)) return std::nullopt;
-    point = point << 6U | (static_cast<uint8_t>(byte) & 0x3FU);
-  }
-  const bool is_overlong = (length == 3 && point < 0x800) || (length == 4 && point < 0x10000);
-  const bool is_surrogate = point >= 0xD800 && point <= 0xDFFF;
-  if (is_overlong || is_surrogate || point > 0x10FFFF) return std::nullopt;
-  return point;
-}
-
 }  // namespace
 
 bool is_partial_character(std::string_view bytes) {
-  return !bytes.empty() && bytes.size() < announced_length(bytes.front()) &&
-         std::ranges::all_of(bytes.substr(1), is_trailing_byte);
+  return !bytes.empty() && first_character(bytes).is_incomplete;
 }
 
 wchar_t take_character(std::string_view& bytes) {
   // A private-use character that was really typed is taken byte by byte, which keeps the invariant.
-  if (const auto point = leading_code_point(bytes); point && !stands_for_byte(*point)) {
-    bytes.remove_prefix(announced_length(bytes.front()));
-    return static_cast<wchar_t>(*point);
+  if (const Utf8Character first = first_character(bytes); first.is_valid && !stands_for_byte(first.point)) {
+    bytes.remove_prefix(first.size);
+    return static_cast<wchar_t>(first.point);
   }
   const auto byte = static_cast<uint8_t>(bytes.front());
   bytes.remove_prefix(1);
-  return static_cast<wchar_t>(byte < 0x80 ? byte : kRawByteBase + byte);
+  return static_cast<wchar_t>(kRawByteBase + byte);
 }
 
 std::wstring to_characters(std::string_view bytes) {
@@ -71,7 +44,7 @@ std::string to_bytes(std::wstring_view characters) {
     if (stands_for_byte(point)) {
       bytes += static_cast<char>(point - kRawByteBase);
     } else {
-      config::append_utf8(bytes, point);
+      append_utf8(bytes, point);
     }
   }
   return bytes;
@@ -80,10 +53,10 @@ std::string to_bytes(std::wstring_view characters) {
 std::string restore_bytes(std::string_view output) {
   std::string bytes;
   while (!output.empty()) {
-    const auto point = leading_code_point(output);
-    const bool is_raw = point && stands_for_byte(*point);
-    bytes += is_raw ? static_cast<char>(*point - kRawByteBase) : output.front();
-    output.remove_prefix(is_raw ? announced_length(output.front()) : 1);
+    const Utf8Character first = first_character(output);
+    const bool is_raw = stands_for_byte(first.point);
+    bytes += is_raw ? static_cast<char>(first.point - kRawByteBase) : output.front();
+    output.remove_prefix(is_raw ? first.size : 1);
   }
   return bytes;
 }

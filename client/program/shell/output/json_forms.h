@@ -7,13 +7,12 @@
 
 #include "client/client.h"
 #include "client/program/shell/output/table.h"
-#include "protocol/json/unicode.h"
+#include "protocol/base/utf8.h"
 
 namespace paddock::client::shell {
 
 // "0x1f"
 std::string hex_text(int64_t number);
-using json::is_utf8;
 
 Json stat_json(const Stat& stat);
 // Permissions are letters, or a number where it holds more than those stand for.

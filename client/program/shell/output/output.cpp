@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "protocol/base/utf8.h"
 #include "protocol/json/document.h"
 
 namespace paddock::client::shell {
@@ -18,25 +19,12 @@ std::string_view code_of(std::string_view colour) {
   return "\033[1m";
 }
 
-// The length of the UTF-8 character that `text` begins with, or 1 if that is invalid.
-size_t character_length(std::string_view text) {
-  const auto lead = static_cast<unsigned char>(text.front());
-  const size_t length = lead < 0xc2 || lead > 0xf4 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-  if (length > text.size()) return 1;
-  for (size_t i = 1; i < length; ++i) {
-    const auto next = static_cast<unsigned char>(text[i]);
-    const bool is_overlong = i == 1 && ((lead == 0xe0 && next < 0xa0) || (lead == 0xf0 && next < 0x90));
-    if ((next & 0xc0) != 0x80 || is_overlong) return 1;
-  }
-  return length;
-}
-
 }  // namespace
 
 std::string escape_controls(std::string_view text) {
   std::string shown;
   while (!text.empty()) {
-    const std::string_view character = text.substr(0, character_length(text));
+    const std::string_view character = text.substr(0, first_character(text).size);
     const unsigned last = static_cast<unsigned char>(character.back());
     const bool is_layout = last == '\t' || last == '\n' || text.starts_with("\r\n");
     const bool is_control = !is_layout && (last < 0x20 || (last >= 0x7f && last < 0xa0));

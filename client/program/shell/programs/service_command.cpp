@@ -11,7 +11,7 @@
 #include "protocol/base/host_port.h"
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
-#include "protocol/json/unicode.h"
+#include "protocol/base/utf8.h"
 #include "protocol/services/service_record.h"
 
 namespace paddock::client::shell {
@@ -108,7 +108,7 @@ class ServiceFlags : public cli::FlagReader {
   // JSON would silently replace bytes that are not UTF-8.
   void require_text(const std::string& flag, const std::string& text) {
     if (text.empty()) fail(flag + ": the value is empty");
-    if (!json::is_utf8(text)) fail(flag + ": the value is not valid UTF-8");
+    if (!is_utf8(text)) fail(flag + ": the value is not valid UTF-8");
   }
 
   std::pair<std::string, std::string> split_entry(const char* flag, const std::string& entry,

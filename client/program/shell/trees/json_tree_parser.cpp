@@ -40,7 +40,7 @@ class JsonInput : public std::streambuf {
     std::string next = fault_ ? std::string() : read_chunk();
     if (const size_t zero = next.find('\0'); zero != std::string::npos) {
       next.resize(zero);
-      fault_ = Fault{"invalid JSON: a zero byte"};
+      fault_ = Fault{"invalid JSON: a zero byte; save the file as UTF-8"};
     }
     if (next.empty()) return traits_type::eof();
     count_lines(egptr());
@@ -56,16 +56,10 @@ class JsonInput : public std::streambuf {
     bytes.resize(std::feof(file_) != 0 ? 0 : std::fread(bytes.data(), 1, bytes.size(), file_));
     if (std::ferror(file_) != 0) return stop(make_fault("cannot read: {}", std::strerror(errno)));
     value_bytes_ += bytes.size();
-    if (!chunk_.empty() || !is_utf16(bytes)) return bytes;
+    if (!chunk_.empty() || !config::has_utf16_mark(bytes)) return bytes;
     auto text = read_rest(file_, "the UTF-16 file", max_data_);
     if (text) text = config::decode_text(bytes + *text);
     return text ? std::move(*text) : stop(text.fault());
-  }
-
-  // JSON starts with an ASCII character, so UTF-16 without a byte order mark starts with one zero byte.
-  static bool is_utf16(std::string_view start) {
-    if (start.starts_with("\xff\xfe") || start.starts_with("\xfe\xff")) return true;
-    return start.size() >= 2 && (start[0] == '\0') != (start[1] == '\0');
   }
 
   std::string stop(const Fault& fault) {

@@ -29,7 +29,7 @@ struct JsonTreeRules {
   std::function<bool(const std::string& path)> destination_has = nullptr;
 };
 
-// Returns the nodes with every parent before its children. The input is UTF-8 or UTF-16.
+// Returns the nodes with every parent before its children. The input is UTF-8, or UTF-16 with its mark.
 Result<tree::PackedNodes> read_json_tree(std::FILE* input, const JsonTreeRules& rules);
 Result<std::vector<tree::Node>> parse_json_tree(std::string_view text, const JsonTreeRules& rules = {});
 
