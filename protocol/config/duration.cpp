@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "protocol/base/text.h"
 
@@ -106,6 +107,37 @@ Result<int64_t> parse_duration(std::string_view option, std::string_view text, c
                       duration_limit_text(*rule.max_ms));
   }
   return static_cast<int64_t>(std::min(ms, static_cast<double>(kCenturyMs)));
+}
+
+std::optional<double> go_duration_ms(std::string_view text) {
+  using Unit = std::pair<std::string_view, double>;
+  constexpr auto kUnitsMs = std::to_array<Unit>({{"ns", 1e-6},
+                                                 {"us", 1e-3},
+                                                 {"\u00b5s", 1e-3},
+                                                 {"\u03bcs", 1e-3},
+                                                 {"ms", 1.0},
+                                                 {"s", 1e3},
+                                                 {"m", 6e4},
+                                                 {"h", 36e5}});
+  constexpr std::string_view kDigits = "0123456789.";
+  const bool is_negative = text.starts_with('-');
+  if (is_negative || text.starts_with('+')) text.remove_prefix(1);
+  if (text == "0") return 0;
+  if (text.empty()) return std::nullopt;
+  double total_ms = 0;
+  while (!text.empty()) {
+    const std::string_view digits = text.substr(0, text.find_first_not_of(kDigits));
+    text.remove_prefix(digits.size());
+    const std::string_view name = text.substr(0, text.find_first_of(kDigits));
+    text.remove_prefix(name.size());
+    double count = 0;
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), count);
+    const auto* const unit = std::ranges::find(kUnitsMs, name, &Unit::first);
+    if (error != std::errc() || end != digits.data() + digits.size() || unit == kUnitsMs.end())
+      return std::nullopt;
+    total_ms += count * unit->second;
+  }
+  return is_negative ? -total_ms : total_ms;
 }
 
 }  // namespace paddock::config

@@ -1,4 +1,4 @@
-// Parses the durations that the options of `paddock` take. Pure.
+// Parses durations. Pure. The options of `paddock` take these:
 //
 //   5, 0.3, inf        a bare number as strtod() reads it, in the unit of the option
 //   500ms, 5s, 1.5h    ms, s, m, h, d or w
@@ -28,5 +28,8 @@ struct DurationRule {
 // Returns milliseconds, rounded up. The result is capped at a century, so that it can be added to any clock.
 // A fault begins with `option`.
 Result<int64_t> parse_duration(std::string_view option, std::string_view text, const DurationRule& rule = {});
+
+// Go's syntax, which etcd and Consul take: "1h30m", "-0.5s", "0". The result is neither rounded nor limited.
+std::optional<double> go_duration_ms(std::string_view text);
 
 }  // namespace paddock::config

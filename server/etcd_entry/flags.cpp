@@ -4,12 +4,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <cmath>
 #include <utility>
 
 #include "protocol/base/text.h"
+#include "protocol/config/duration.h"
 
 namespace paddock::etcd_entry {
 namespace {
@@ -143,36 +142,10 @@ Status add_variables(const Environment& environment, Flags& flags, std::vector<s
 }
 
 std::optional<int64_t> parse_duration_ms(std::string_view text) {
-  using Unit = std::pair<std::string_view, double>;
-  constexpr auto kUnitsMs = std::to_array<Unit>({{"ns", 1e-6},
-                                                 {"us", 1e-3},
-                                                 {"\u00b5s", 1e-3},
-                                                 {"\u03bcs", 1e-3},
-                                                 {"ms", 1.0},
-                                                 {"s", 1e3},
-                                                 {"m", 6e4},
-                                                 {"h", 36e5}});
   constexpr double kMaxMs = 9223372036854.0;  // Go counts nanoseconds in 64 bits
-  constexpr std::string_view kDigits = "0123456789.";
-  const bool is_negative = text.starts_with('-');
-  if (is_negative || text.starts_with('+')) text.remove_prefix(1);
-  if (text == "0") return 0;
-  if (text.empty()) return std::nullopt;
-  double total_ms = 0;
-  while (!text.empty()) {
-    const std::string_view digits = text.substr(0, text.find_first_not_of(kDigits));
-    text.remove_prefix(digits.size());
-    const std::string_view name = text.substr(0, text.find_first_of(kDigits));
-    text.remove_prefix(name.size());
-    double count = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), count);
-    const auto* const unit = std::ranges::find(kUnitsMs, name, &Unit::first);
-    if (error != std::errc() || end != digits.data() + digits.size() || unit == kUnitsMs.end())
-      return std::nullopt;
-    total_ms += count * unit->second;
-  }
-  if (total_ms > kMaxMs) return std::nullopt;
-  return std::llround(is_negative ? -total_ms : total_ms);
+  const auto ms = config::go_duration_ms(text);
+  if (!ms || std::abs(*ms) > kMaxMs) return std::nullopt;
+  return std::llround(*ms);
 }
 
 }  // namespace paddock::etcd_entry

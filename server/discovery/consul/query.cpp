@@ -8,7 +8,8 @@
 
 #include "protocol/base/result.h"
 #include "protocol/base/text.h"
-#include "protocol/config/text_file.h"
+#include "protocol/base/utf8.h"
+#include "protocol/config/duration.h"
 #include "protocol/services/agent_details.h"
 #include "protocol/services/instance_fields.h"
 
@@ -121,16 +122,6 @@ Status read_blocking(const http::Target& target, Query& query) {
   return ok_status();
 }
 
-std::optional<double> unit_ms(std::string_view unit) {
-  static constexpr std::pair<std::string_view, double> kUnits[] = {{"ns", 1e-6}, {"us", 1e-3}, {"µs", 1e-3},
-                                                                   {"μs", 1e-3}, {"ms", 1},    {"s", 1e3},
-                                                                   {"m", 6e4},   {"h", 3.6e6}};
-  for (const auto& [name, ms] : kUnits) {
-    if (name == unit) return ms;
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 bool Selection::operator<(const Selection& other) const {
@@ -195,7 +186,7 @@ bool take_go_escape(std::string_view& rest, std::string& text) {
       (code >= 0xd800 && code <= 0xdfff))
     return false;
   rest.remove_prefix(count);
-  is_unicode ? config::append_utf8(text, code) : text.push_back(static_cast<char>(code));
+  is_unicode ? append_utf8(text, code) : text.push_back(static_cast<char>(code));
   return true;
 }
 
@@ -207,22 +198,10 @@ std::optional<bool> parse_go_flag(std::string_view text) {
 }
 
 std::optional<int64_t> parse_go_duration_ms(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789.";
   constexpr double kYearMs = 365 * 86'400'000.0;
-  if (text == "0") return 0;
-  double total_ms = 0;
-  do {
-    const std::string_view digits = text.substr(0, text.find_first_not_of(kDigits));
-    text.remove_prefix(digits.size());
-    const std::string_view unit = text.substr(0, text.find_first_of(kDigits));
-    text.remove_prefix(unit.size());
-    double number = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-    const auto scale = unit_ms(unit);
-    if (error != std::errc() || end != digits.data() + digits.size() || !scale) return std::nullopt;
-    total_ms += number * *scale;
-  } while (!text.empty());
-  return static_cast<int64_t>(std::ceil(std::min(total_ms, kYearMs)));
+  const auto ms = config::go_duration_ms(text);
+  if (!ms || *ms < 0) return std::nullopt;
+  return static_cast<int64_t>(std::ceil(std::min(*ms, kYearMs)));
 }
 
 http::Response error_response(int status, std::string message) {

@@ -80,7 +80,8 @@ Result<Filter> parse_filter(std::string_view text, Endpoint endpoint);
 bool take_go_escape(std::string_view& rest, std::string& text);
 // As Go's strconv.ParseBool. A parameter without a value is true.
 std::optional<bool> parse_go_flag(std::string_view text);
-// A duration as Go writes it: "10s", "1m30s", "1.5h". Rounds up, and saturates at a year.
+// A duration as Go writes it: "10s", "1m30s", "1.5h". Rejects a negative one, rounds up, and saturates at
+// a year.
 std::optional<int64_t> parse_go_duration_ms(std::string_view text);
 
 http::Response error_response(int status, std::string message);

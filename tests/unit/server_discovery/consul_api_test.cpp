@@ -58,6 +58,7 @@ TEST_CASE("durations are read as Go reads them") {
   CHECK(parse_go_duration_ms("120000ms") == 120'000);
   CHECK(parse_go_duration_ms("1m30.5s") == 90'500);
   CHECK(parse_go_duration_ms("1ns") == 1);
+  CHECK(parse_go_duration_ms("+1500\u00b5s") == 2);
   CHECK(parse_go_duration_ms("99999999999999999999h") > kMaxWaitMs);
   for (const char* text : {"", "5", "s", "1x", "1s2", "1..2s", "-1s", "1 s"})
     CHECK_FALSE(parse_go_duration_ms(text));
