@@ -2,15 +2,17 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <boost/asio/ip/host_name.hpp>
-#include <charconv>
+#include <ctime>
 
 #include "client/helpers.h"
 #include "client/pipelined_reads.h"
 #include "client/recipes/lock.h"
 #include "client/recipes/naming.h"
+#include "protocol/base/paths.h"
+#include "protocol/base/utf8.h"
 #include "protocol/json/document.h"
-#include "protocol/json/unicode.h"
 
 namespace paddock::recipes {
 namespace {
@@ -39,38 +41,21 @@ LeaseOptions completed(LeaseOptions options) {
   return options;
 }
 
-// The digits at `at` as a number.
-std::optional<int> number_at(std::string_view text, size_t at, size_t digits) {
-  int number = 0;
-  const char* const end = text.data() + at + digits;
-  const auto [stopped, err] = std::from_chars(text.data() + at, end, number);
-  return err == std::errc() && stopped == end && number >= 0 ? std::optional(number) : std::nullopt;
-}
-
 // "2026-11-22T12:00:00"
-std::optional<WallTime> parse_time(std::string_view text) {
-  constexpr std::string_view kForm = "0000-00-00T00:00:00";
-  if (text.size() != kForm.size()) return std::nullopt;
-  for (size_t i = 0; i < kForm.size(); ++i) {
-    if (kForm[i] != '0' && text[i] != kForm[i]) return std::nullopt;
-  }
-  const auto year = number_at(text, 0, 4), month = number_at(text, 5, 2), day = number_at(text, 8, 2);
-  const auto hour = number_at(text, 11, 2), minute = number_at(text, 14, 2), second = number_at(text, 17, 2);
-  if (!year || !month || !day || !hour || !minute || !second) return std::nullopt;
-  const std::chrono::year_month_day date{std::chrono::year(*year), std::chrono::month(unsigned(*month)),
-                                         std::chrono::day(unsigned(*day))};
-  if (!date.ok() || *hour > 23 || *minute > 59 || *second > 61) return std::nullopt;
-  return WallTime(std::chrono::sys_days(date)) + std::chrono::hours(*hour) + std::chrono::minutes(*minute) +
-         std::chrono::seconds(*second);
+std::string format_time(WallTime time) {
+  const std::time_t seconds = std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count();
+  std::tm fields{};
+  std::array<char, 32> text{};
+  return {text.data(),
+          std::strftime(text.data(), text.size(), "%04Y-%m-%dT%H:%M:%S", ::gmtime_r(&seconds, &fields))};
 }
 
-std::string format_time(WallTime time) {
-  const auto midnight = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date(midnight);
-  const std::chrono::hh_mm_ss clock(std::chrono::floor<std::chrono::seconds>(time - midnight));
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}", int(date.year()), unsigned(date.month()),
-                     unsigned(date.day()), clock.hours().count(), clock.minutes().count(),
-                     clock.seconds().count());
+// strptime() and timegm() also accept February 30, missing digits and trailing text.
+std::optional<WallTime> parse_time(const std::string& text) {
+  std::tm fields{};
+  if (::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &fields) == nullptr) return std::nullopt;
+  const WallTime time{std::chrono::seconds(::timegm(&fields))};
+  return format_time(time) == text ? std::optional(time) : std::nullopt;
 }
 
 // True: somebody else has changed the node, or it is unknown whether we have; to look again tells.
@@ -123,7 +108,7 @@ Lease::Lease(ClientPtr zk, std::string path, int64_t duration_ms, LeaseOptions o
 Async<Outcome<Term>> Lease::obtain(Limits limits) {
   if (duration_ms_ < 0 || duration_ms_ > kLongestMs) co_return Outcome<Term>{ErrorCode::bad_arguments, {}};
   // The record would name another holder.
-  if (!json::is_utf8(options_.identifier)) co_return Outcome<Term>{ErrorCode::bad_arguments, {}};
+  if (!is_utf8(options_.identifier)) co_return Outcome<Term>{ErrorCode::bad_arguments, {}};
   LockOptions who;
   who.identifier = options_.identifier;
   Lock guard(zk_, path_, who);

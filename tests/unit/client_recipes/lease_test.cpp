@@ -41,6 +41,13 @@ TEST_CASE("a lease that would end its reader is none") {
   CHECK_FALSE(parse_lease(data + std::string(100'000, '[') + std::string(100'000, ']') + "}"));
 }
 
+TEST_CASE("a lease can end at any time that Python's datetime has") {
+  for (const std::string end : {"0001-01-01T00:00:00", "1969-12-31T23:59:59", "9999-12-31T23:59:59"}) {
+    const std::string data = R"({"version": 1, "holder": "me", "end": ")" + end + "\"}";
+    CHECK(format_lease(parse_lease(data).value_or(LeaseRecord{})) == data);
+  }
+}
+
 TEST_CASE("what is no lease is not read") {
   const std::string data = GENERATE("", "lease", "[]", "1", R"({"version": 1})",
                                     R"({"version": "1", "holder": "me", "end": "2026-11-22T12:00:00"})",
@@ -50,6 +57,7 @@ TEST_CASE("what is no lease is not read") {
                                     R"({"version": 1, "holder": "me", "end": "2026-11-22T24:00:00"})",
                                     R"({"version": 1, "holder": "me", "end": "2026-11-22T12:0-:00"})",
                                     R"({"version": 1, "holder": "me", "end": "2026-11-22T12:00:00Z"})",
+                                    R"({"version": 1, "holder": "me", "end": "2026-1-22T12:00:00"})",
                                     R"({"version": 1, "holder": "me")");
   CAPTURE(data);
   CHECK_FALSE(parse_lease(data));
