@@ -8,6 +8,7 @@
 #include <array>
 #include <optional>
 
+#include "protocol/base/hash.h"
 #include "protocol/certs/openssl_handles.h"
 #include "protocol/jute/endian.h"
 
@@ -69,10 +70,7 @@ std::array<std::string, 2> utf16_forms(std::string_view password) {
 std::string sha1(std::initializer_list<std::string_view> parts) {
   std::string all;
   for (const std::string_view part : parts) all += part;
-  std::string hash(kSha1, '\0');
-  SHA1(reinterpret_cast<const unsigned char*>(all.data()), all.size(),
-       reinterpret_cast<unsigned char*>(hash.data()));
-  return hash;
+  return hash_with("SHA1", all).value_or(std::string(kSha1, '\0'));
 }
 
 std::string_view take_certificate(Cursor& cursor, uint32_t version) {

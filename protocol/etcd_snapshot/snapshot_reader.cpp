@@ -1,14 +1,12 @@
 #include "protocol/etcd_snapshot/snapshot_reader.h"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <array>
-#include <memory>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "protocol/base/hash.h"
 #include "protocol/etcd_snapshot/records.h"
 
 namespace paddock::etcd_snapshot {
@@ -34,19 +32,15 @@ Fault wrong_file_type(std::string_view head) {
 
 Status compare_sha256(const ReadAt& read, uint64_t size) {
   constexpr uint64_t kChunkBytes = 1 << 20;
-  const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
-  PADDOCK_CHECK(context && EVP_DigestInit_ex(context.get(), EVP_sha256(), nullptr) == 1,
-                "OpenSSL has no SHA-256");
+  Sha256 actual;
   for (uint64_t offset = 0; offset < size; offset += kChunkBytes) {
     const auto chunk = read(offset, std::min(kChunkBytes, size - offset));
     if (!chunk) return chunk.fault();
-    EVP_DigestUpdate(context.get(), chunk->data(), chunk->size());
+    actual.add(*chunk);
   }
-  std::string actual(kSha256Bytes, '\0');
-  EVP_DigestFinal_ex(context.get(), reinterpret_cast<unsigned char*>(actual.data()), nullptr);
   const auto expected = read(size, kSha256Bytes);
   if (!expected) return expected.fault();
-  if (actual != *expected)
+  if (actual.finish() != *expected)
     return make_fault("it is damaged: its SHA-256 checksum does not match its content");
   return ok_status();
 }

@@ -1,7 +1,5 @@
 #include "protocol/etcd_snapshot/snapshot_writer.h"
 
-#include <openssl/evp.h>
-
 #include <array>
 #include <utility>
 
@@ -30,10 +28,7 @@ void append_revision_key(std::string& out, const Record& change) {
 SnapshotWriter::SnapshotWriter(const Manifest& manifest) : manifest_(manifest) {}
 
 SnapshotWriter::SnapshotWriter(const Manifest& manifest, uint64_t database_size)
-    : manifest_(manifest), bolt_(database_size, output_), digest_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
-  PADDOCK_CHECK(digest_ && EVP_DigestInit_ex(digest_.get(), EVP_sha256(), nullptr) == 1,
-                "OpenSSL has no SHA-256");
-}
+    : manifest_(manifest), bolt_(database_size, output_) {}
 
 void SnapshotWriter::enter(Bucket bucket) {
   constexpr std::array<std::string_view, 4> kNames = {"authRoles", "authUsers", "lease", "key"};
@@ -95,15 +90,8 @@ uint64_t SnapshotWriter::finish() {
 std::string_view SnapshotWriter::take(size_t limit) {
   const std::string_view bytes = std::string_view(output_).substr(taken_, limit);
   taken_ += bytes.size();
-  EVP_DigestUpdate(digest_.get(), bytes.data(), bytes.size());
+  digest_.add(bytes);
   return bytes;
-}
-
-std::string SnapshotWriter::checksum() {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned int size = 0;
-  EVP_DigestFinal_ex(digest_.get(), digest.data(), &size);
-  return {digest.begin(), digest.begin() + size};
 }
 
 }  // namespace paddock::etcd_snapshot

@@ -9,14 +9,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 
+#include "protocol/base/hash.h"
 #include "protocol/etcd_snapshot/bolt_writer.h"
 #include "protocol/etcd_snapshot/import_messages.h"
-
-struct evp_md_ctx_st;
 
 namespace paddock::etcd_snapshot {
 
@@ -43,7 +41,7 @@ class SnapshotWriter {
   // Removes at most `limit` of them. The result is valid until the next call of add() or finish().
   std::string_view take(size_t limit);
   // The end of the file. Requires: the whole database is taken. Call it once.
-  std::string checksum();
+  std::string checksum() { return digest_.finish(); }
 
  private:
   // In the order in which they are written.
@@ -59,7 +57,7 @@ class SnapshotWriter {
   Bucket bucket_ = Bucket::roles;
   int64_t last_revision_ = 1;
   std::string key_;
-  std::unique_ptr<evp_md_ctx_st, void (*)(evp_md_ctx_st*)> digest_{nullptr, nullptr};
+  Sha256 digest_;
 };
 
 }  // namespace paddock::etcd_snapshot

@@ -1,13 +1,12 @@
 #include "protocol/sasl/digest_md5.h"
 
-#include <openssl/crypto.h>
-#include <openssl/err.h>
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <initializer_list>
 
+#include "protocol/base/hash.h"
+#include "protocol/base/hex.h"
 #include "protocol/base/text.h"
+#include "protocol/base/utf8.h"
 #include "protocol/sasl/keyed_hash.h"
 
 namespace paddock::sasl {
@@ -19,26 +18,7 @@ constexpr size_t kMaxToken = 4096;  // RFC 2831: a response has less
 std::string md5(std::initializer_list<std::string_view> parts) {
   std::string all;
   for (const std::string_view part : parts) all += part;
-  std::string hash(16, '\0');
-  size_t length = 0;
-  const int hashed = EVP_Q_digest(nullptr, "MD5", nullptr, all.data(), all.size(),
-                                  reinterpret_cast<unsigned char*>(hash.data()), &length);
-  ERR_clear_error();
-  return hashed == 1 && length == hash.size() ? hash : "";
-}
-
-std::string hex(std::string_view bytes) {
-  static constexpr char kDigits[] = "0123456789abcdef";
-  std::string text;
-  for (const char c : bytes) {
-    text += kDigits[static_cast<uint8_t>(c) >> 4];
-    text += kDigits[static_cast<uint8_t>(c) & 15];
-  }
-  return text;
-}
-
-bool same(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+  return hash_with("MD5", all).value_or("");
 }
 
 bool is_blank(char c) {
@@ -93,16 +73,11 @@ bool is_for_us(std::string_view uri, const DigestNames& names) {
 // RFC 2831 hashes in ISO 8859-1 what can be written in it, though it travels in UTF-8.
 std::string hashed_form(std::string_view utf8) {
   std::string latin;
-  for (size_t i = 0; i < utf8.size(); ++i) {
-    const auto c = static_cast<uint8_t>(utf8[i]);
-    if (c < 0x80) {
-      latin += utf8[i];
-    } else if ((c == 0xc2 || c == 0xc3) && i + 1 < utf8.size() &&
-               (static_cast<uint8_t>(utf8[i + 1]) & 0xc0) == 0x80) {
-      latin += static_cast<char>((c & 3) << 6 | (static_cast<uint8_t>(utf8[++i]) & 0x3f));
-    } else {
-      return std::string(utf8);
-    }
+  for (std::string_view rest = utf8; !rest.empty();) {
+    const Utf8Character first = first_character(rest);
+    if (first.point > 0xff) return std::string(utf8);
+    latin += static_cast<char>(first.point);
+    rest.remove_prefix(first.size);
   }
   return latin;
 }
@@ -138,8 +113,8 @@ std::string digest_response(const DigestParts& parts, std::string_view method) {
   const std::string a1 = md5({secret, ":", parts.nonce, ":", parts.cnonce, colon, parts.authzid});
   const std::string a2 = md5({method, ":", parts.uri});
   if (secret.empty() || a1.empty() || a2.empty()) return {};
-  return hex(
-      md5({hex(a1), ":", parts.nonce, ":", parts.nc, ":", parts.cnonce, ":", parts.qop, ":", hex(a2)}));
+  return to_hex(md5(
+      {to_hex(a1), ":", parts.nonce, ":", parts.nc, ":", parts.cnonce, ":", parts.qop, ":", to_hex(a2)}));
 }
 
 DigestMd5Server::DigestMd5Server(const DigestNames& names, const Passwords& passwords, std::string nonce)
@@ -187,7 +162,7 @@ Result<std::string> DigestMd5Server::check(std::string_view response) {
   parts.password = user == passwords_.end() ? std::string_view() : std::string_view(user->second);
   const std::string right = digest_response(parts, "AUTHENTICATE");
   if (right.empty()) return make_fault(kNoMd5);
-  const bool proved = same(right, value_of(*given, "response"));
+  const bool proved = equal_secrets(right, value_of(*given, "response"));
   // Whoever guesses names learns nothing from the time it takes.
   if (!proved || user == passwords_.end()) return make_fault("unknown user or wrong password");
   user_ = parts.user;
@@ -201,7 +176,7 @@ const std::string& DigestMd5Server::user() const {
 
 std::string make_nonce(std::string_view secret, uint64_t number) {
   const KeyedHash hash = keyed_hash(secret, std::to_string(number));
-  return hex({hash.data(), hash.size()});
+  return to_hex({hash.data(), hash.size()});
 }
 
 }  // namespace paddock::sasl

@@ -1,19 +1,9 @@
 #include "server/replica/history_report.h"
 
-#include <fmt/format.h>
-
+#include "protocol/base/hex.h"
 #include "server/replica/wait_advice.h"
 
 namespace paddock::replica {
-namespace {
-
-std::string hex_of(std::string_view bytes) {
-  std::string text;
-  for (const char byte : bytes) text += fmt::format("{:02x}", static_cast<uint8_t>(byte));
-  return text;
-}
-
-}  // namespace
 
 HistoryStatus report_history(const zab::Engine& engine, const ReplicaOptions& options,
                              StateMachine& machine) {
@@ -28,7 +18,7 @@ HistoryStatus report_history(const zab::Engine& engine, const ReplicaOptions& op
   if (account.lineage.voters) {
     for (const auto& [id, member] : account.lineage.voters->members) status.voters.push_back(id.value);
   }
-  status.account = hex_of(zab::encode_log_summary(account));
+  status.account = to_hex(zab::encode_log_summary(account));
   status.outlook = explain_wait(engine, options);
   status.server = options.engine.self.value;
   if (engine.status().role() == zab::Role::looking) status.data_dir = options.data_dir;

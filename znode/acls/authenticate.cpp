@@ -1,9 +1,8 @@
 // Identities: how a connection comes by them, and how whoAmI names them.
-#include <openssl/evp.h>
-
 #include <algorithm>
 
 #include "protocol/base/base64.h"
+#include "protocol/base/hash.h"
 #include "znode/acls/acl.h"
 #include "znode/acls/acl_scheme.h"
 
@@ -16,14 +15,9 @@ std::string_view user_of(std::string_view credential) {
 
 // "user:base64(hash of the whole text)". Nothing if OpenSSL does not know the algorithm.
 std::optional<std::string> digest_id(std::string_view user_and_password, const std::string& algorithm) {
-  unsigned char hash[EVP_MAX_MD_SIZE];
-  size_t length = 0;
-  if (EVP_Q_digest(nullptr, algorithm.c_str(), nullptr, user_and_password.data(), user_and_password.size(),
-                   hash, &length) != 1) {
-    return std::nullopt;
-  }
-  return std::string(user_of(user_and_password)) + ":" +
-         base64({reinterpret_cast<const char*>(hash), length});
+  const auto hash = hash_with(algorithm.c_str(), user_and_password);
+  if (!hash) return std::nullopt;
+  return std::string(user_of(user_and_password)) + ":" + base64(*hash);
 }
 
 void add_if_new(const Identities& present, Identity identity, Identities& added) {

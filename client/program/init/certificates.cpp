@@ -11,6 +11,7 @@
 
 #include "client/program/init/inventory.h"
 #include "protocol/base/base64.h"
+#include "protocol/base/hash.h"
 #include "protocol/base/text.h"
 #include "protocol/certs/key_files.h"
 
@@ -171,21 +172,8 @@ Result<std::string> random_secret() {
   return fmt::format("{:02x}", fmt::join(bytes, ""));
 }
 
-std::optional<std::string> hash_base64(const char* algorithm, std::string_view bytes) {
-  std::string hash(EVP_MAX_MD_SIZE, '\0');
-  size_t size = 0;
-  const int done = EVP_Q_digest(nullptr, algorithm, nullptr, bytes.data(), bytes.size(),
-                                reinterpret_cast<unsigned char*>(hash.data()), &size);
-  ERR_clear_error();
-  if (done != 1) return std::nullopt;
-  hash.resize(size);
-  return base64(hash);
-}
-
 std::string sha256_base64(std::string_view bytes) {
-  const auto hash = hash_base64("SHA256", bytes);
-  PADDOCK_CHECK(hash.has_value(), "OpenSSL has no SHA-256");
-  return hash.value_or("");
+  return base64(sha256(bytes));
 }
 
 }  // namespace paddock::client::init

@@ -45,8 +45,6 @@ std::string authority_id(std::string_view pem);
 
 // 256 random bits in hexadecimal.
 Result<std::string> random_secret();
-// `algorithm`: OpenSSL's name. Nothing if OpenSSL lacks it.
-std::optional<std::string> hash_base64(const char* algorithm, std::string_view bytes);
 std::string sha256_base64(std::string_view bytes);
 
 }  // namespace paddock::client::init

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "install_script.h"
+#include "protocol/base/base64.h"
+#include "protocol/base/hash.h"
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
 #include "protocol/services/catalog_roots.h"
@@ -121,8 +123,8 @@ std::string install_conf_text(const Inventory& inventory, const Credentials& cre
   for (const char* const algorithm : {"SHA1", "SHA256", "SHA384", "SHA512", "SHA3-256", "SHA3-512"}) {
     std::string key = algorithm;
     std::erase(key, '-');
-    if (const auto hash = hash_base64(algorithm, "super:" + credentials.super_password))
-      text += fmt::format("digest-{}=super:{}\n", key, *hash);
+    if (const auto hash = hash_with(algorithm, "super:" + credentials.super_password))
+      text += fmt::format("digest-{}=super:{}\n", key, base64(*hash));
   }
   return text;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "protocol/base/hex.h"
 #include "server/etcd/layout.h"
 #include "server/inspect/overlay_env.h"
 #include "server/inspect/stored_tree.h"
@@ -34,16 +35,6 @@ int64_t number_of(std::string_view text) {
   return static_cast<int64_t>(number);
 }
 
-std::string bytes_of_hex(std::string_view hex) {
-  std::string bytes;
-  for (; hex.size() >= 2; hex.remove_prefix(2)) {
-    uint8_t byte = 0;
-    std::from_chars(hex.data(), hex.data() + 2, byte, 16);
-    bytes.push_back(static_cast<char>(byte));
-  }
-  return bytes;
-}
-
 Status read_into(HeldHistory& held, const std::string& data_dir, const std::string& log_dir) {
   auto tree = inspect::load_tree(data_dir);
   if (!tree.ok()) return tree.fault();
@@ -73,7 +64,7 @@ void describe_state(HeldHistory& held, const znode::State& state, uint32_t epoch
 HeldHistory parse_hist(std::string_view server, std::string_view text) {
   HeldHistory held;
   held.where = server;
-  const auto account = zab::decode_log_summary(bytes_of_hex(value_of(text, "Account")));
+  const auto account = zab::decode_log_summary(from_hex(value_of(text, "Account")).value_or(""));
   if (!account) {
     held.trouble = "does not report its history: it is an older Paddock server, or Apache ZooKeeper";
     return held;

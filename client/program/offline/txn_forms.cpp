@@ -6,6 +6,8 @@
 #include "client/program/shell/output/json_forms.h"
 #include "client/program/shell/output/text_forms.h"
 #include "protocol/base/error_code.h"
+#include "protocol/base/hex.h"
+#include "protocol/base/utf8.h"
 
 namespace paddock::client::tools {
 namespace {
@@ -17,7 +19,7 @@ std::string time_text(int64_t ms) {
 }
 
 bool is_printable(std::string_view bytes) {
-  return shell::is_utf8(bytes) &&
+  return is_utf8(bytes) &&
          std::none_of(bytes.begin(), bytes.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; });
 }
 
@@ -25,13 +27,7 @@ bool is_printable(std::string_view bytes) {
 std::string data_text(const jute::Buffer& data, size_t most) {
   if (data.is_null()) return "null";
   const std::string_view shown = data.view().substr(0, most);
-  std::string text;
-  if (is_printable(shown)) {
-    text = fmt::format("\"{}\"", shown);
-  } else {
-    text = "#";
-    for (const unsigned char byte : shown) text += fmt::format("{:02x}", byte);
-  }
+  std::string text = is_printable(shown) ? fmt::format("\"{}\"", shown) : "#" + to_hex(shown);
   if (shown.size() < data.size()) text += fmt::format("... ({} bytes)", data.size());
   return text;
 }

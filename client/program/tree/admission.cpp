@@ -11,6 +11,8 @@
 #include "client/helpers.h"
 #include "protocol/base/base64.h"
 #include "protocol/base/check.h"
+#include "protocol/base/hash.h"
+#include "protocol/base/hex.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::client::tree {
@@ -25,15 +27,6 @@ constexpr size_t kMostDerivedUsers = 8;
 constexpr std::array kDigestAlgorithms = {"SHA1",     "SHA256",   "SHA3-256",   "SHA512",
                                           "SHA384",   "SHA224",   "SHA512-224", "SHA512-256",
                                           "SHA3-224", "SHA3-384", "SHA3-512",   "MD5"};
-
-// Empty if OpenSSL lacks the algorithm.
-std::string hash_with(const char* algorithm, std::string_view text) {
-  keep_openssl_during_exit();
-  std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
-  size_t size = 0;
-  if (EVP_Q_digest(nullptr, algorithm, nullptr, text.data(), text.size(), hash.data(), &size) != 1) return {};
-  return {hash.begin(), hash.begin() + size};
-}
 
 std::string user_of_login(const std::string& login) {
   return login.substr(0, login.find(':'));
@@ -112,8 +105,8 @@ Error Admission::choose_derived(const std::string& path) {
   for (const std::string& login : logins_) {
     if (user_of_login(login) != user) continue;
     for (const char* const algorithm : kDigestAlgorithms) {
-      if (const std::string hash = hash_with(algorithm, login); !hash.empty())
-        candidates.push_back({0, "digest", user + ':' + base64(hash)});
+      if (const auto hash = hash_with(algorithm, login))
+        candidates.push_back({0, "digest", user + ':' + base64(*hash)});
     }
   }
   std::string existing = path;
@@ -121,7 +114,7 @@ Error Admission::choose_derived(const std::string& path) {
     if (session_.send({{OpCode::exists, existing}})[0].err != ErrorCode::no_node) break;
     existing = std::string(parent_path(existing));
   }
-  const std::string scratch = join_path(existing, "paddock-" + make_guid());
+  const std::string scratch = child_path(existing, "paddock-" + make_guid());
   std::vector<Request> probes;
   probes.reserve(candidates.size() + 1);
   for (const OwnedAcl& candidate : candidates) probes.push_back(admission_probe(scratch, candidate));
@@ -157,10 +150,8 @@ Error Admission::log_in_as(const std::string& user) {
 std::string Admission::own_user() const {
   const std::string root =
       policy_.chroot.empty() ? policy_.root : path_in(policy_.chroot, path_below("/", policy_.root));
-  std::string user(kDerivedUserPrefix);
-  for (const char byte : hash_with("SHA256", root).substr(0, kDerivedSaltBytes))
-    user += fmt::format("{:02x}", static_cast<uint8_t>(byte));
-  return user;
+  keep_openssl_during_exit();
+  return std::string(kDerivedUserPrefix) + to_hex(sha256(root).substr(0, kDerivedSaltBytes));
 }
 
 }  // namespace paddock::client::tree

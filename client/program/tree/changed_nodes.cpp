@@ -1,12 +1,8 @@
 #include "client/program/tree/changed_nodes.h"
 
-#include <openssl/evp.h>
-
-#include <array>
-
 #include "client/connection/openssl_exit.h"
 #include "client/helpers.h"
-#include "protocol/base/check.h"
+#include "protocol/base/hash.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::client::tree {
@@ -21,20 +17,15 @@ constexpr size_t kFingerprintBytes = 16;
 class ChangedNodes::Hasher {
  public:
   std::string fingerprint(std::string_view value) {
-    std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
-    const bool is_hashed = EVP_DigestInit_ex(context_.get(), algorithm_.get(), nullptr) == 1 &&
-                           EVP_DigestUpdate(context_.get(), prefix_.data(), prefix_.size()) == 1 &&
-                           EVP_DigestUpdate(context_.get(), value.data(), value.size()) == 1 &&
-                           EVP_DigestFinal_ex(context_.get(), hash.data(), nullptr) == 1;
-    PADDOCK_CHECK(is_hashed, "OpenSSL does not provide SHA-256");
-    return {hash.begin(), hash.begin() + kFingerprintBytes};
+    sha256_.add(prefix_);
+    sha256_.add(value);
+    const std::string hash = sha256_.finish();
+    return hash.substr(0, kFingerprintBytes);
   }
 
  private:
   const std::string prefix_ = make_guid();
-  const std::unique_ptr<EVP_MD, void (*)(EVP_MD*)> algorithm_{EVP_MD_fetch(nullptr, "SHA256", nullptr),
-                                                              EVP_MD_free};
-  const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context_{EVP_MD_CTX_new(), EVP_MD_CTX_free};
+  Sha256 sha256_;
 };
 
 ChangedNodes::ChangedNodes()

@@ -1,15 +1,13 @@
 #include "server/config/settings/isolation_settings.h"
 
 #include <fmt/ranges.h>
-#include <openssl/evp.h>
-#include <openssl/sha.h>
 
-#include <array>
 #include <filesystem>
 #include <iterator>
 #include <string>
 
-#include "protocol/base/check.h"
+#include "protocol/base/hash.h"
+#include "protocol/base/hex.h"
 #include "server/config/settings/tls_settings.h"
 
 namespace paddock {
@@ -39,10 +37,7 @@ reports::IsolationReport isolation_report(const Settings& settings) {
   reports::IsolationReport report{.is_on = settings.znode.isolation, .readers = std::ssize(readers)};
   if (!report.is_in_use()) return report;
   const std::string lines = fmt::format("{}", fmt::join(readers, "\n"));
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
-  const int done = EVP_Digest(lines.data(), lines.size(), hash.data(), nullptr, EVP_sha256(), nullptr);
-  PADDOCK_CHECK(done == 1, "OpenSSL has no SHA-256");
-  report.readers_checksum = fmt::format("{:02x}", fmt::join(hash.begin(), hash.begin() + 8, ""));
+  report.readers_checksum = to_hex(sha256(lines).substr(0, 8));
   report.skips_acl = settings.znode.skip_acl;
   report.has_computable_passwords = !settings.zookeeper.passwords->are_secret();
   return report;

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "protocol/base/check.h"
+#include "protocol/base/hex.h"
 #include "protocol/sasl/keyed_hash.h"
 
 namespace paddock {
@@ -21,9 +22,7 @@ constexpr std::string_view kServersCaOfInit = "CN=Paddock servers CA ";
 std::string keyed_checksum(std::string_view key, std::string_view text) {
   constexpr size_t kBytes = 8;
   const sasl::KeyedHash hash = sasl::keyed_hash(key, text);
-  std::string hex;
-  for (size_t i = 0; i < kBytes; ++i) hex += fmt::format("{:02x}", static_cast<unsigned char>(hash.at(i)));
-  return hex;
+  return to_hex({hash.data(), kBytes});
 }
 
 std::string checksum_of_set(const std::set<std::string>& items) {

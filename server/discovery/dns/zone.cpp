@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "protocol/base/hex.h"
 #include "protocol/base/text.h"
 
 namespace paddock::catalog {
@@ -27,22 +28,12 @@ std::string srv_prefix(uint16_t port) {
 }
 
 std::string hex_label(std::string_view ip) {
-  std::string label(1, static_cast<char>(2 * ip.size()));
-  for (const char byte : ip) {
-    for (const int shift : {4, 0})
-      label += "0123456789abcdef"[(static_cast<unsigned char>(byte) >> shift) & 15];
-  }
-  return label;
+  return static_cast<char>(2 * ip.size()) + to_hex(ip);
 }
 
 // Empty if `label` is not an address in hexadecimal.
 std::string ip_of_hex_label(std::string_view label) {
-  std::string ip;
-  if (label.size() != 8 && label.size() != 32) return ip;
-  if (label.find_first_not_of("0123456789abcdef") != std::string_view::npos) return ip;
-  for (; !label.empty(); label.remove_prefix(2))
-    ip += static_cast<char>(*parse_number(label.substr(0, 2), 16));
-  return ip;
+  return label.size() == 8 || label.size() == 32 ? from_hex(label).value_or("") : "";
 }
 
 DnsType address_type(std::string_view ip) {

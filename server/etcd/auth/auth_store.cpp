@@ -1,14 +1,13 @@
 #include "server/etcd/auth/auth_store.h"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
-#include <array>
 #include <utility>
 #include <vector>
 
-#include "protocol/base/check.h"
+#include "protocol/base/hash.h"
+#include "protocol/base/hex.h"
 #include "protocol/jute/codec.h"
+#include "protocol/sasl/keyed_hash.h"
 
 namespace paddock::etcd {
 namespace {
@@ -17,25 +16,14 @@ constexpr std::string_view kUserNodePrefix = "u-";
 constexpr std::string_view kRoleNodePrefix = "r-";
 constexpr size_t kAuthHashBytes = 16;
 
-using DigestBuffer = std::array<unsigned char, EVP_MAX_MD_SIZE>;
-
 struct AuthSettingsRecord {
   bool enabled = false;
   int64_t revision = 0;
   jute::Buffer secret;
 };
 
-std::string hex_of_digest(const DigestBuffer& digest) {
-  std::string text;
-  for (size_t i = 0; i < kAuthHashBytes; ++i) text += fmt::format("{:02x}", digest[i]);
-  return text;
-}
-
 std::string auth_node_name(std::string_view prefix, std::string_view name) {
-  DigestBuffer digest{};
-  const int done = EVP_Q_digest(nullptr, "SHA256", nullptr, name.data(), name.size(), digest.data(), nullptr);
-  PADDOCK_CHECK(done == 1, "OpenSSL has no SHA-256");
-  return std::string(prefix) + hex_of_digest(digest);
+  return std::string(prefix) + to_hex(sha256(name).substr(0, kAuthHashBytes));
 }
 
 template <class Value>
@@ -130,13 +118,7 @@ Rights AuthStore::compute_rights(const StoredUser& user) const {
 
 std::string AuthStore::sign(const StoredUser& user, std::string_view message) const {
   const std::string input = jute::encoded(jute::Buffer(user.password_hash)).append(message);
-  DigestBuffer digest{};
-  const unsigned char* const done =
-      EVP_Q_mac(nullptr, "HMAC", nullptr, "SHA256", nullptr, settings_.secret.data(), settings_.secret.size(),
-                reinterpret_cast<const unsigned char*>(input.data()), input.size(), digest.data(),
-                digest.size(), nullptr);
-  PADDOCK_CHECK(done != nullptr, "OpenSSL has no HMAC-SHA256");
-  return hex_of_digest(digest);
+  return to_hex({sasl::keyed_hash(settings_.secret, input).data(), kAuthHashBytes});
 }
 
 }  // namespace paddock::etcd

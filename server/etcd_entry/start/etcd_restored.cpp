@@ -1,12 +1,12 @@
 #include "server/etcd_entry/start/etcd_restored.h"
 
 #include <fmt/ranges.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 
+#include "protocol/base/hash.h"
+#include "protocol/base/text.h"
 #include "protocol/etcd_snapshot/snapshot_file.h"
 #include "protocol/jute/codec.h"
 #include "protocol/jute/endian.h"
@@ -29,20 +29,12 @@ constexpr uint32_t kRestoredEpoch = 1;
 // The first 64 bits of a SHA-256, and never 0.
 class RestoreHash {
  public:
-  explicit RestoreHash(uint64_t cluster_id) {
-    PADDOCK_CHECK(context_ && EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr) == 1,
-                  "OpenSSL has no SHA-256");
-    add(fmt::format("{:016x}", cluster_id));
-  }
-  void add(std::string_view bytes) { EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size()); }
-  uint64_t finish() {
-    std::array<char, EVP_MAX_MD_SIZE> digest{};
-    EVP_DigestFinal_ex(context_.get(), reinterpret_cast<unsigned char*>(digest.data()), nullptr);
-    return static_cast<uint64_t>(jute::load_long(digest.data())) | 1;
-  }
+  explicit RestoreHash(uint64_t cluster_id) { add(fmt::format("{:016x}", cluster_id)); }
+  void add(std::string_view bytes) { sha256_.add(bytes); }
+  uint64_t finish() { return static_cast<uint64_t>(jute::load_long(sha256_.finish().data())) | 1; }
 
  private:
-  std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context_{EVP_MD_CTX_new(), EVP_MD_CTX_free};
+  Sha256 sha256_;
 };
 
 bool has_restored_epoch(const std::string& server_dir) {
@@ -97,7 +89,7 @@ Status RestoredDirectory::read_wal(const std::string& directory) {
       "down cleanly, run: paddock etcd import --skip-hash-check {}",
       member_.has_member_files() ? member_.layout().data_dir : directory,
       wal ? "" : " (" + wal.fault().message + ")", etcd_restore_command(),
-      store::shell_word(member_.layout().database()));
+      shell_word(member_.layout().database()));
 }
 
 Status RestoredDirectory::read_database() {

@@ -1,14 +1,11 @@
 #include "server/net/tls/revocation_list.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
-#include <openssl/evp.h>
-#include <openssl/sha.h>
 
 #include <algorithm>
-#include <array>
 
-#include "protocol/base/check.h"
+#include "protocol/base/hash.h"
+#include "protocol/base/hex.h"
 #include "protocol/base/text.h"
 #include "server/net/tls/subject_parser.h"
 
@@ -60,11 +57,7 @@ std::string RevocationList::text() const {
 }
 
 std::string RevocationList::checksum() const {
-  const std::string lines = text();
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
-  const int done = EVP_Digest(lines.data(), lines.size(), hash.data(), nullptr, EVP_sha256(), nullptr);
-  PADDOCK_CHECK(done == 1, "OpenSSL has no SHA-256");
-  return fmt::format("{:02x}", fmt::join(hash.begin(), hash.begin() + 8, ""));
+  return to_hex(sha256(text()).substr(0, 8));
 }
 
 }  // namespace paddock::net

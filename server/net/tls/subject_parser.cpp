@@ -11,7 +11,9 @@
 #include <optional>
 #include <vector>
 
+#include "protocol/base/hex.h"
 #include "protocol/base/text.h"
+#include "protocol/base/utf8.h"
 #include "server/net/tls/subject_name.h"
 
 namespace paddock::net {
@@ -36,14 +38,6 @@ std::vector<std::string_view> split_unescaped(std::string_view text, char separa
   }
   parts.push_back(text.substr(begin));
   return parts;
-}
-
-// Decodes the two hexadecimal digits at the start of `text`.
-std::optional<char> leading_hex_byte(std::string_view text) {
-  const std::string_view digits = text.substr(0, 2);
-  if (digits.size() < 2 || digits.find_first_not_of("0123456789abcdefABCDEF") != std::string_view::npos)
-    return std::nullopt;
-  return static_cast<char>(parse_number(digits, 16).value_or(0));
 }
 
 bool is_object_id(std::string_view type) {
@@ -71,12 +65,7 @@ Result<std::string_view> parse_attribute_type(std::string_view type) {
 // `value` is "#" and a DER encoding in hexadecimal.
 Result<std::string> parse_encoded_value(std::string_view value, bool has_keyword) {
   const Fault invalid = make_fault(R"(has a # that begins no encoded value; write it as \#)");
-  std::string der;
-  for (size_t i = 1; i < value.size(); i += 2) {
-    const auto byte = leading_hex_byte(value.substr(i));
-    if (!byte) return invalid;
-    der += *byte;
-  }
+  const std::string der = from_hex(value.substr(1)).value_or("");  // empty is no encoding either
   const auto* const begin = reinterpret_cast<const unsigned char*>(der.data());
   const unsigned char* end = begin;
   const std::unique_ptr<ASN1_STRING, decltype(&ASN1_STRING_free)> decoded(
@@ -91,18 +80,13 @@ Result<std::string> parse_encoded_value(std::string_view value, bool has_keyword
   return text;
 }
 
-bool is_valid_utf8(const std::string& bytes) {
-  return ASN1_mbstring_copy(nullptr, reinterpret_cast<const unsigned char*>(bytes.data()),
-                            static_cast<int>(bytes.size()), MBSTRING_UTF8, B_ASN1_UTF8STRING) > 0;
-}
-
 Result<std::string> parse_text_value(std::string_view value) {
   std::string bytes;
   for (size_t i = 0; i < value.size(); ++i) {
     const char each = value[i];
     if (each == '\\') {
       const std::string_view rest = value.substr(++i);
-      if (const auto byte = leading_hex_byte(rest)) {
+      if (const auto byte = from_hex(rest.substr(0, 2)); byte && !byte->empty()) {
         bytes += *byte;
         ++i;
       } else if (!rest.empty() && kSubjectSpecials.find(rest.front()) != std::string_view::npos) {
@@ -122,7 +106,7 @@ Result<std::string> parse_text_value(std::string_view value) {
       bytes += each;
     }
   }
-  if (!is_valid_utf8(bytes)) return make_fault("is not UTF-8; save the file in that encoding");
+  if (!is_utf8(bytes)) return make_fault("is not UTF-8; save the file in that encoding");
   return escaped_attribute_value(bytes);
 }
 

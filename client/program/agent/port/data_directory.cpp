@@ -1,19 +1,18 @@
 #include "client/program/agent/port/data_directory.h"
 
 #include <fcntl.h>
-#include <fmt/ranges.h>
-#include <openssl/sha.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
 
 #include "client/helpers.h"
+#include "protocol/base/hash.h"
+#include "protocol/base/hex.h"
 #include "protocol/base/text.h"
 #include "protocol/config/durable_files.h"
 #include "protocol/config/owned_files.h"
@@ -23,9 +22,7 @@ namespace paddock::agent {
 namespace {
 
 std::string file_name(const std::string& id, std::string_view extension) {
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(reinterpret_cast<const unsigned char*>(id.data()), id.size(), digest.data());
-  return fmt::format("{:02x}{}", fmt::join(digest, ""), extension);
+  return to_hex(sha256(id)).append(extension);
 }
 
 Fault system_fault(std::string_view action, const std::string& path) {

@@ -1,14 +1,14 @@
 #include "client/program/shell/backups/backup.h"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
 #include <ctime>
 #include <numeric>
 #include <optional>
 
-#include "protocol/base/check.h"
+#include "protocol/base/hash.h"
+#include "protocol/base/hex.h"
 #include "protocol/base/text.h"
 
 namespace paddock::client::shell {
@@ -97,13 +97,7 @@ Result<Backup> decode_backup(std::string_view text) {
 }
 
 std::string sha256_of(std::string_view bytes) {
-  unsigned char hash[EVP_MAX_MD_SIZE];
-  size_t size = 0;
-  const int hashed = EVP_Q_digest(nullptr, "SHA256", nullptr, bytes.data(), bytes.size(), hash, &size);
-  PADDOCK_CHECK(hashed == 1, "OpenSSL has no SHA-256 for {} bytes", bytes.size());
-  std::string text;
-  for (size_t i = 0; i < size; ++i) text += fmt::format("{:02x}", hash[i]);
-  return text;
+  return to_hex(sha256(bytes));
 }
 
 }  // namespace paddock::client::shell
