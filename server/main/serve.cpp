@@ -231,7 +231,6 @@ EmptyMemberWatch::Options empty_member_options(const Settings& settings, const O
   // Manifests for etcd often have no probes. Only an exit then keeps a rollout from replacing the next member.
   if (origin.is_new_etcd_member)
     options.on_refusal = [audit](const Fault& fault) { refuse(kUnexpected, fault, audit); };
-  options.peer_with_data = origin.etcd_peer_with_data;
   return options;
 }
 

@@ -30,7 +30,7 @@ void EmptyMemberWatch::refused(const zab::AddressRejected& refusal) {
   const zab::EngineStatus status = engine_.status();
   // A member that has found the leader gets the data, even if one peer still has its old address.
   if (!options_.on_refusal || !status.has_seen_data() || status.role() != zab::Role::looking) return;
-  if (!refusal.peer_has_data && refusal.peer != options_.peer_with_data) return;
+  if (!refusal.peer_has_data) return;
   options_.on_refusal(make_fault(
       "this member holds no data, and server {}, which has data, refuses this server, because it does not "
       "find it at {}. Start it again when its peer URL leads the other members to it; a DNS cache can delay "

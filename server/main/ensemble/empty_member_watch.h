@@ -10,7 +10,6 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "protocol/base/result.h"
@@ -24,8 +23,6 @@ class EmptyMemberWatch {
     std::string store_directory;
     std::function<void(const Fault&)> on_disk_failure{};
     std::function<void(const Fault&)> on_refusal{};  // empty: the member waits
-    // It had data just before this start. The refusals of release 0.3.0 do not say so.
-    std::optional<ServerId> peer_with_data{};
   };
   EmptyMemberWatch(const zab::Engine& engine, Options options);
 
