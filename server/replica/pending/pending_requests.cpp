@@ -250,13 +250,13 @@ void PendingRequests::snapshot_began(Now now) {
   lose_all(independent_, now);
 }
 
-// A new epoch is not enough: up to release 0.3.0, a leader can start one within its role, and keeps its
-// queued requests (rule "writes in flight").
+// Rule "writes in flight". A Paddock leader drops its links and its queue before it leads another epoch.
 PendingRequests::Verdict PendingRequests::role_began(Route& route, ServerId leader) {
   const bool is_same_epoch = server_.epoch <= epoch_;
   const bool has_led_or_leads = leader_ == server_.self || leader == server_.self;
-  const bool is_other = leader_.value >= 0 && leader.value >= 0 && leader != leader_;
-  const bool is_new_leader = is_transfer_ || (!is_same_epoch && (has_led_or_leads || is_other));
+  const bool has_no_queue =
+      leader_.value >= 0 && leader.value >= 0 && (leader != leader_ || server_.can_submit);
+  const bool is_new_leader = is_transfer_ || (!is_same_epoch && (has_led_or_leads || has_no_queue));
   route_ = &route;
   leader_ = leader;
   epoch_ = server_.epoch;
@@ -274,10 +274,9 @@ void PendingRequests::resolve(Verdict verdict, Now now) {
   send({this, 0}, {session_, Xid{}, OpCode::sync}, OnFailover::drop, now);
 }
 
-// In the same epoch the leader is the same, and may still read a request from its old connection.
+// The epoch is the same, so the leader may still read a request from its old connection.
 void PendingRequests::synced(uint64_t, std::string_view, Now now) {
-  if (!independent_.doubted_epoch) return;  // the barrier of an earlier epoch of this role has resolved them
-  *independent_.doubted_epoch < epoch_ ? requeue_independent() : lose_all(independent_, now);
+  if (independent_.doubted_epoch) lose_all(independent_, now);
 }
 
 void PendingRequests::resubmit_ordered(Now now) {

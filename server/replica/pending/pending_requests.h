@@ -9,14 +9,15 @@
 //    can therefore match a transaction, and a withdrawn write stays in its lane until then.
 // 2. When a role ends, the writes that were sent are in doubt. A lane that is in doubt sends nothing.
 // 3. A write is resubmitted only if this server has applied every transaction since it sent the write, and no
-//    leader can still propose it. That is certain under another leader and after a transfer.
-// 4. If the leader may be the same, ordered writes are lost. Independent writes wait for a barrier, a sync
-//    that the leader answers after everything that it holds. They are resubmitted in a later epoch.
+//    leader can still propose it. That is certain after a transfer, and in a later epoch of another leader
+//    or of a Paddock one.
+// 4. Otherwise ordered writes are lost. Independent writes first wait for a barrier, a sync that the leader
+//    answers after everything that it holds.
 //
 // Example. A follower has sent ZooKeeper's writes z1 and z2 and etcd's e1 in epoch 5, and the leader fails.
 //   The catch-up contains z1.           match() returns it, and its client gets the response.
-//   Another server leads epoch 6.       z2 and e1 are not in the history, and are sent again.
-//   Or the old leader leads epoch 6.    It may have kept its queue. z2 is lost, and e1 waits for the barrier.
+//   Any Paddock server leads epoch 6.   z2 and e1 are not in the history, and are sent again.
+//   Or the leader still has epoch 5.    It may have kept its queue. z2 is lost, and e1 waits for the barrier.
 //   Or the catch-up is a snapshot.      It hides what it contains, so all three are lost.
 #pragma once
 

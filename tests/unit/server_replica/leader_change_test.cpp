@@ -202,7 +202,7 @@ TEST_CASE("a server that catches up by a snapshot disconnects its clients") {
   CHECK(client.heard() == Heard{"closed"});
 }
 
-TEST_CASE("a follower that rejoins the same leader closes only connections with a write in doubt") {
+TEST_CASE("a follower that rejoins the same leader closes only connections with a write of the same epoch") {
   TestOptions options;
   const bool starts_next_epoch = GENERATE(false, true);
   if (starts_next_epoch) options.engine.last_counter = 10;
@@ -218,11 +218,11 @@ TEST_CASE("a follower that rejoins the same leader closes only connections with 
   ensemble.run();
   ensemble.resume(member);
   ensemble.serve();
-  CHECK(in_doubt.heard() == Heard{"closed"});
   idle.create("/a");
   ensemble.pass(200);  // the counter may be exhausted again
+  CHECK(in_doubt.heard() == Heard{starts_next_epoch ? "1 ok" : "closed"});
   CHECK(idle.heard() == Heard{"1 ok"});
-  CHECK_FALSE(has_node(member, "/in-doubt"));
+  CHECK(has_node(member, "/in-doubt") == starts_next_epoch);
 }
 
 TEST_CASE("a write that a session left behind is not resubmitted after the session has moved") {

@@ -128,23 +128,27 @@ TEST_CASE("a failover resubmits a write only when no leader can still propose it
     table.begin(2, 6);
     CHECK(table.sent == Names{"z1", "z2", "sync", "e1"});
   }
-  SECTION("the same leader in a later epoch gets independent writes after the barrier") {
+  SECTION("so does the same Paddock leader in a later epoch") {
     table.end();
     table.begin(2, 6);
-    table.enqueue("e2");
-    CHECK(table.ended == Names{"lost 10", "lost 20"});
-    table.answer_sync();
-    CHECK(table.sent == Names{"sync", "sync"});
-    table.answer_sync();
-    CHECK(table.sent == Names{"sync", "sync", "e1", "e2"});
+    CHECK(table.sent == Names{"z1", "z2", "sync", "e1"});
+    CHECK(table.ended.empty());
+  }
+  SECTION("the same Apache leader, and an observer master, get no write") {
+    table.end();
+    table.begin(GENERATE(2, -1), 6, false);
+    CHECK(table.sent == Names{"sync"});
+    CHECK(table.ended == Names{"lost 10", "lost 20", "lost 1"});
   }
   SECTION("a write that the same leader has kept is answered, and is not sent again") {
     table.end();
-    table.begin(2, 6);
-    CHECK(table.commit(table.front_end, 1, OpCode::set_data, 6) == 1);
-    table.answer_sync();
+    table.begin(2, 5);
+    table.enqueue("e2");
+    CHECK(table.commit(table.front_end, 1, OpCode::set_data, 5) == 1);
     table.answer_sync();
     CHECK(table.sent == Names{"sync", "sync"});
+    table.answer_sync();
+    CHECK(table.sent == Names{"sync", "sync", "e2"});
   }
   SECTION("in the same epoch, all writes are lost") {
     table.end();
