@@ -17,6 +17,17 @@ bool is_nameless(const quorum::QuorumPacket& packet) {
   return info.has_value() && info->server_id < 0;
 }
 
+// All other additions depend on the protocol version of these packets.
+Bytes as_apache(const quorum::QuorumPacket& packet, const Bytes& encoded) {
+  const auto type = static_cast<quorum::PacketType>(packet.type);
+  if (type == quorum::PacketType::leader_info)
+    return zab::encode_leader_info(Zxid{packet.zxid}.epoch(), {}, quorum::kProtocolJava);
+  if (type != quorum::PacketType::follower_info && type != quorum::PacketType::observer_info) return encoded;
+  quorum::LearnerInfo info = jute::decoded<quorum::LearnerInfo>(packet.data.view()).value();
+  info.protocol_version = quorum::kProtocolJava;
+  return zab::encode_packet(type, Zxid{packet.zxid}, jute::encoded(info));
+}
+
 }  // namespace
 
 void Cluster::create(const zab::Membership& membership, const zab::EngineOptions& options) {
@@ -156,13 +167,7 @@ void Cluster::send(Machine& machine, const zab::PacketOut& out) {
                                !packet.data.view().empty();
   if (is_confirmation && machine.engine && machine.engine->status().phase() == zab::Phase::synchronization)
     story_->wrong(fmt::format("{} confirms a quorum before it has one", machine.id));
-  Bytes bytes = out.packet;
-  if (poses_as_older_ && packet.type == static_cast<int32_t>(quorum::PacketType::leader_info)) {
-    zab::LogSummary summary = zab::decode_log_summary(packet.data.view().substr(sizeof(int32_t))).value();
-    summary.counts_empty_voters = false;
-    bytes = zab::encode_leader_info(Zxid{packet.zxid}.epoch(), zab::encode_log_summary(summary),
-                                    zab::decode_int(packet.data).value());
-  }
+  const Bytes bytes = involves_apache({machine.id, to}) ? as_apache(packet, out.packet) : out.packet;
   if (link->open_at(to)) link->queue({machine.id, to}).push_back(Packet{bytes, out.is_urgent});
 }
 
@@ -175,9 +180,9 @@ void Cluster::send(Machine& machine, const zab::NotificationOut& out) {
   const auto to = machines_.find(out.to.value);
   if (to == machines_.end() || !to->second.is_there()) return;
   quorum::Notification message = out.message;
-  if (auto account = zab::decode_log_summary(message.extension); account && (omits_reports_ || poses_as_older_)) {
-    if (omits_reports_) account->pending_config.clear();
-    if (poses_as_older_) account->counts_empty_voters = false;
+  if (involves_apache({machine.id, out.to.value})) message.extension.clear();
+  if (auto account = zab::decode_log_summary(message.extension); account && omits_reports_) {
+    account->pending_config.clear();
     message.extension = zab::encode_log_summary(*account);
   }
   network_.notify({machine.id, out.to.value}, std::move(message));

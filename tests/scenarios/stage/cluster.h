@@ -25,10 +25,10 @@ class Cluster {
   Safety& safety() { return safety_; }
   FakeNetwork& network() { return network_; }
   void set_piece_bytes(size_t bytes) { piece_bytes_ = bytes; }
-  // Notifications carry no pending configuration, like those of Paddock 0.1.0 and Apache ZooKeeper.
+  // Notifications carry no pending configuration, like those of Apache ZooKeeper.
   void omit_reports() { omits_reports_ = true; }
-  // Each server takes the others for Paddock 0.6.0 (rule "older candidates").
-  void pose_as_older() { poses_as_older_ = true; }
+  // This server neither sends nor reads Paddock's additions, like Apache ZooKeeper (rule "older candidates").
+  void pose_as_apache(int64_t id) { apache_.insert(id); }
 
   // --- What befalls a server
   void boot(int64_t id);
@@ -86,6 +86,7 @@ class Cluster {
   void hand_over(Machine& to, Link& link, const Packet& packet, int64_t from);
   void hand_over(Machine& to, Link& link, const Piece& piece, int64_t from);
   void hand_over(Machine& to, Link& link, const Closed& closed, int64_t from);
+  bool involves_apache(Route route) const { return apache_.contains(route.from) || apache_.contains(route.to); }
   void tell_role(Machine& machine);
   std::set<ServerId> holders(const Record& record) const;
 
@@ -96,7 +97,7 @@ class Cluster {
   std::map<LinkId, std::string> arriving_;  // a snapshot, by the learner's end of its link
   Now now_;
   bool omits_reports_ = false;
-  bool poses_as_older_ = false;
+  std::set<int64_t> apache_;
   size_t piece_bytes_ = 64;
 };
 

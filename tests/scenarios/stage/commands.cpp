@@ -44,6 +44,7 @@ Status servers(Stage& stage, Words& words) {
   zab::Membership membership;
   zab::EngineOptions options;
   options.tick_ms = 100;
+  options.follower_commit = true;
   options.cumulative_packets = false;  // scenarios deliver and lose the packets of single proposals
   options.asks_before_bootstrap = false;
   std::vector<int64_t> spare;
@@ -60,8 +61,8 @@ Status servers(Stage& stage, Words& words) {
       stage.cluster.omit_reports();
     } else if (words.take("asks-first")) {
       options.asks_before_bootstrap = true;
-    } else if (words.take("older")) {
-      stage.cluster.pose_as_older();
+    } else if (words.take("apache")) {
+      stage.cluster.pose_as_apache(words.number());
     } else if (words.take("spare")) {
       while (words.more()) spare.push_back(words.number());
     } else if (words.take("tick")) {

@@ -2,7 +2,7 @@
 //
 // Before the story
 //   servers 1 2 3 [observers 4] [groups 3] [tick 100] [history 500] [queue 1000] [last-counter 4]
-//           [weightless 3] [reconfig] [no-standalone] [no-reports] [asks-first] [older] [spare 5]
+//           [weightless 3] [reconfig] [no-standalone] [no-reports] [asks-first] [apache 1] [spare 5]
 //   disk 1 [accepted 1] [current 1] [log 1:1=a 1:2=b] [committed 1:1] [checkpoint 1:1]
 //   watch roles sync commits disk packets votes configs    (nothing: from here on, nothing is told)
 // Time and movement
