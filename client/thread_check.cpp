@@ -1,7 +1,6 @@
 #include "client/thread_check.h"
 
 #include <fmt/format.h>
-#include <pthread.h>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -13,6 +12,8 @@
 #include <future>
 #include <optional>
 #include <typeinfo>
+
+#include "protocol/errands/process_local.h"
 
 namespace paddock::client {
 namespace {
@@ -50,17 +51,12 @@ bool loop_is_stopped(const boost::asio::any_io_executor& executor) {
   return erased != nullptr && loop_is_stopped(erased->get_inner_executor());
 }
 
-// One more in a child than in its parent. Unlike getpid(), it costs no system call.
-std::atomic<uint64_t> fork_depth = 0;
-
 }  // namespace
 
-ProcessCheck::ProcessCheck() : forks_(fork_depth.load(std::memory_order_relaxed)) {
-  [[maybe_unused]] static const int registered = ::pthread_atfork(nullptr, nullptr, [] { ++fork_depth; });
-}
+ProcessCheck::ProcessCheck() : forks_(errands::fork_depth.load(std::memory_order_relaxed)) {}
 
 bool ProcessCheck::is_inherited() const {
-  return forks_ != fork_depth.load(std::memory_order_relaxed);
+  return forks_ != errands::fork_depth.load(std::memory_order_relaxed);
 }
 
 LoopThread::LoopThread(boost::asio::any_io_executor executor)

@@ -3,13 +3,12 @@
 // Thread rule: any thread.
 #pragma once
 
-#include <pthread.h>
-
 #include <map>
 #include <memory>
 #include <mutex>
 
 #include "client/coroutine.h"
+#include "protocol/errands/process_local.h"
 
 namespace paddock::recipes {
 
@@ -22,10 +21,7 @@ std::shared_ptr<T> per_client(const client::ClientPtr& zk, const Args&... args) 
     std::map<const client::AsyncClient*, std::weak_ptr<T>> instances;
     size_t size_after_sweep = 0;
   };
-  static auto* table = new Table;  // never destroyed: client threads may still run during exit()
-  // Another thread may hold the mutex during fork(), and the child has no use for its parent's entries.
-  [[maybe_unused]] static const int registered =
-      ::pthread_atfork(nullptr, nullptr, [] { table = new Table; });
+  Table* const table = &errands::process_local<Table>();
   const std::scoped_lock guard(table->lock);
   if (auto instance = table->instances[zk.get()].lock()) return instance;
   // A sweep at every call would make each lock cost as much as the process has clients.

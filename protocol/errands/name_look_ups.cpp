@@ -2,7 +2,6 @@
 
 #include <netdb.h>
 #include <netinet/in.h>
-#include <pthread.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -15,6 +14,7 @@
 #include <mutex>
 #include <utility>
 
+#include "protocol/errands/process_local.h"
 #include "protocol/errands/stray_thread.h"
 
 namespace paddock::errands {
@@ -166,28 +166,20 @@ void LookUps::tell(const std::string& host, const NameAnswer& answer) {
   if (!heard && !callers.empty() && !answer.error) kept_[host] = {answer, Clock::now() + kLateAnswerIsKept};
 }
 
-LookUps& all_look_ups() {
-  static LookUps* all = new LookUps;  // threads that nobody waits for use it
-  // A forked child would wait for lookups whose threads it does not have.
-  [[maybe_unused]] static const int registered =
-      ::pthread_atfork(nullptr, nullptr, [] { all = new LookUps; });
-  return *all;
-}
-
 }  // namespace
 
 void look_up(const std::string& host, Hear hear) {
-  all_look_ups().ask(host, std::move(hear));
+  process_local<LookUps>().ask(host, std::move(hear));
 }
 
 void remember_addresses(const std::string& host) {
   error_code no_number;
   asio::ip::make_address(host, no_number);
-  if (no_number) all_look_ups().remember(host);
+  if (no_number) process_local<LookUps>().remember(host);
 }
 
 LastAddresses last_addresses(const std::string& host) {
-  return all_look_ups().last(host);
+  return process_local<LookUps>().last(host);
 }
 
 }  // namespace paddock::errands
