@@ -279,6 +279,21 @@ Sentences explain_other_cluster(const WaitState& state) {
   return text;
 }
 
+// Upgrading the servers that still serve would take their quorum away.
+Sentences explain_old_release(const WaitState& state) {
+  const std::set<ServerId>& old = state.reason.servers;
+  const std::string cause = clause(old, "runs ", "run ") + state.reason.reason;
+  for (const ServerId id : with_leader(state)) {
+    if (!old.contains(id) || state.reachable.at(state.self).has_leader) continue;
+    return {cause,
+            fmt::format("Install Paddock {} on this server instead, and upgrade one release at a time: "
+                        "see docs/upgrading.md",
+                        zab::release_name(zab::release_after(state.reachable.at(id).log.release)))};
+  }
+  return {cause,
+          fmt::format("Install Paddock {} on {}", zab::release_name(zab::this_release()), list_of(old))};
+}
+
 Sentences sentences_of(const WaitState& state) {
   const zab::WaitReason& wait = state.reason;
   const std::string servers = list_of(wait.servers);
@@ -303,13 +318,7 @@ Sentences sentences_of(const WaitState& state) {
     case WaitKind::other_cluster:
       return explain_other_cluster(state);
     case WaitKind::old_release:
-      text = {clause(wait.servers, "runs ", "run ") + wait.reason,
-              fmt::format("Install Paddock {} on {}", zab::release_name(zab::this_release()), servers)};
-      if (state.reachable.at(state.self).has_leader) break;
-      text.emplace_back(
-          "To avoid downtime instead, give this server the release that follows theirs, and upgrade one "
-          "release at a time: see docs/upgrading.md");
-      break;
+      return explain_old_release(state);
     case WaitKind::two_clusters:
       text = {
           fmt::format("this server holds no data, and {} hold different histories (data of different "

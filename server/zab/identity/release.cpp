@@ -19,6 +19,10 @@ bool is_too_old(int32_t release) {
   return release < kPreviousRelease;
 }
 
+int32_t release_after(int32_t release) {
+  return release == kRelease06OrEarlier ? kRelease07Or08 - 1 : release + 1;
+}
+
 std::string release_name(int32_t release) {
   if (release == kRelease06OrEarlier) return "0.6 or earlier";
   return fmt::format("{}.{}", release / kMinorReleases, release % kMinorReleases);

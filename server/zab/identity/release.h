@@ -15,6 +15,8 @@ inline constexpr int32_t kRelease07Or08 = 8;
 
 int32_t this_release();
 bool is_too_old(int32_t release);
+// The next step of an upgrade. For kRelease06OrEarlier, that is 0.7.
+int32_t release_after(int32_t release);
 // Such as "0.9".
 std::string release_name(int32_t release);
 // Such as "Paddock 0.6 or earlier, and this server needs 0.8 or later".
