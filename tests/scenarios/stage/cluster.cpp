@@ -193,7 +193,9 @@ void Cluster::command(Machine& machine, const zab::ConnectToLeader& command) {
 }
 void Cluster::command(Machine& machine, const zab::CloseLink& command) {
   if (!command.reason.empty()) {
-    story_->tell(fmt::format("{} closes its link: {}", machine.id, command.reason));
+    // The rest of that reason changes with every release.
+    const std::string reason = command.reason.substr(0, command.reason.find(", and this server needs"));
+    story_->tell(fmt::format("{} closes its link: {}", machine.id, reason));
   }
   network_.close(machine.id, command.link);
 }
