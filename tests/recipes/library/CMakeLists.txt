@@ -17,3 +17,7 @@ set_target_properties(dropped_handles PROPERTIES COMPILE_OPTIONS "-Wall;-Wextra;
 foreach(target natural_calls blocking_calls rejected_calls dropped_handles)
   target_link_libraries(${target} PRIVATE paddock::recipes)
 endforeach()
+# These also check private parts, whose headers a project that embeds the client does not get.
+foreach(target natural_calls blocking_calls rejected_calls)
+  target_compile_options(${target} PRIVATE "-iquote${CMAKE_CURRENT_SOURCE_DIR}/../../..")
+endforeach()
