@@ -115,7 +115,7 @@ void Locator::take_grant(const quorum::Location& location) {
   if (!context_.options.follows_moved_peers) return;
   const auto address = numeric_address(location.address);
   if (!address || is_unspecified(*address) || !tracks(location.server)) return;
-  // On a leader, it comes from an earlier one.
+  // No table could revoke a grant without a directory. On a leader, a grant comes from an earlier leader.
   if (location.directory == 0 || (leads() && !is_confirmed(location))) return;
   quorum::Location granted = location;
   granted.address = *address;

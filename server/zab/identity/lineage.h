@@ -50,7 +50,7 @@ struct Lineage {
   bool began_alone = false;
   // Empty once the last epoch is known to be established.
   PreviousVoters previous = {};
-  // It is a standalone server's, and another voter has reported the same data. Those releases ignore it too.
+  // It is a standalone server's, and another voter has reported the same data.
   bool has_twin = false;
 
   // The first known token in hexadecimal, or empty.
