@@ -94,7 +94,12 @@ class Program:
 
     def finish(self):
         """Returns the rest of the output and the exit code."""
-        return list(iter(self.line, None)), self.process.wait(LIMIT)
+        lines = []
+        try:
+            lines.extend(iter(self.line, None))
+        except queue.Empty:
+            raise AssertionError(f"the program hangs after this output: {lines}") from None
+        return lines, self.process.wait(LIMIT)
 
     def kill(self):
         if self.process.returncode is None:
