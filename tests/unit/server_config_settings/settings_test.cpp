@@ -106,7 +106,7 @@ TEST_CASE("the core modules' options start with the server's defaults") {
   expect_initial_values(settings.zookeeper.answers, &zookeeper::AnswerLimits::max_bytes);
   expect_initial_values(settings_with("paddock.keeperExtensions=true").zookeeper.answers);
   expect_initial_values(settings.etcd.service, &etcd::ServiceOptions::enabled,
-                        &etcd::ServiceOptions::client_url);
+                        &etcd::ServiceOptions::client_url, &etcd::ServiceOptions::lone_peer_url);
   expect_initial_values(settings.store, &store::StoreOptions::data_dir, &store::StoreOptions::data_log_dir);
   expect_initial_values(settings.store.wal);
   expect_initial_values(settings.scrub);
