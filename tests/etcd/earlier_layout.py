@@ -15,7 +15,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from formats.deployment import ENTRY_IDENTITY, PEER_URL, SAMPLES, etcd_client
 from harness import cases
-from harness.etcd import run
+from harness.etcd import etcd_program, run
 from harness.servers import preload_environment
 from member_directory import DirectoryCase
 from process.partition import enter_namespaces
@@ -37,12 +37,13 @@ class LayoutCase(DirectoryCase):
         if wal_dir:  # the sample has no separate log
             self.member.flags["wal-dir"] = self.member.directory / wal_dir
             self.shell(f"mkdir -p {wal_dir}/paddock; mv data/paddock/wal {wal_dir}/paddock")
+            self.shell(f"cp data/paddock/FORMAT data/paddock/MEMBER {wal_dir}/paddock")
 
     def unpack_sample(self):
         run("tar", "--extract", "--no-same-owner", "--strip-components=2", "--file", SAMPLES / "0.3.0.tar.xz",
             "-C", self.member.directory, "./entry-point/data")
-        # The rest of its 64 MiB is preallocated, and would make each copy slow.
-        os.truncate(self.data / "paddock/wal/0000000000000002.log", 1 << 20)
+        # Most of its 64 MiB are preallocated, and would make each copy slow.
+        self.shell("fallocate --dig-holes data/paddock/wal/0000000000000002.log")
 
     def exchange(self, value, logs="", key=KEY):
         """The sample needs a login."""
@@ -64,7 +65,7 @@ class Upgrades(LayoutCase):
         self.assertEqual(self.exchange("last"), "new")
 
     def test_a_removal_under_the_earlier_release_empties_the_member_and_its_data_can_return(self):
-        self.earlier()
+        self.earlier("wal")
         self.shell("mv data/member first")
         self.assertIsNone(self.exchange("new"))
         self.assertEqual(sorted(os.listdir(self.data)), ["member", "paddock-1"])
@@ -197,6 +198,8 @@ class PowerCuts(LayoutCase):
 
 
 if __name__ == "__main__":
+    if "Upgrades" in sys.argv:
+        etcd_program("etcdutl")  # a first fetch needs the network, which the namespace lacks
     enter_namespaces()  # the sample contains the addresses of the peer ports
     cases.parse(("--shell", {"required": True}))
     cases.run()

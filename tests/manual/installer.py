@@ -89,10 +89,9 @@ class OneServer(InstallerCase):
 
     def test_a_release_without_isolation_is_refused(self):
         server = self.hosts["zk1"]
-        server.run("mv /usr/bin/paddockd /usr/bin/paddockd.new; printf '#!/bin/sh\\necho paddockd 0.6.0-src-1a2b3c4d\\n' >/usr/bin/paddockd")
-        server.run("chmod 755 /usr/bin/paddockd")
+        server.run("install /dev/stdin old; mount --bind old /usr/bin/paddockd", typed="#!/bin/sh\necho paddockd 0.6.0-src-1a2b3c4d\n")
         self.assertIn("this release of paddockd is too old", self.apply("prod zk1 --reader bob", code=1))
-        server.run("test ! -e /etc/paddock/server.pem; mv /usr/bin/paddockd.new /usr/bin/paddockd")
+        server.run("test ! -e /etc/paddock/server.pem; umount /usr/bin/paddockd")
         self.assertIn("started server 1", self.shell(install("zk1")))
 
     def test_revocations_install_whatever_else_is_wrong(self):

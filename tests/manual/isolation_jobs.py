@@ -20,7 +20,7 @@ NOT_ACQUIRED = 124
 
 
 class IsolationCase(KeysCase):
-    def begin_without_isolation(self, option=""):
+    def begin_without_isolation(self, option):
         self.enter(f"paddock init prod zk1 zk2 zk3 --client web,shop {option}")
         self.enter("export PADDOCK_PROFILE=$PWD/prod/admin/admin.profile")
         self.shell(f"{AS_WEB} create /web/greeting hello")
