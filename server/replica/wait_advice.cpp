@@ -279,19 +279,19 @@ Sentences explain_other_cluster(const WaitState& state) {
   return text;
 }
 
-// Upgrading the servers that still serve would take their quorum away.
+// Old servers that are a majority can still serve, and upgrading them would take their quorum away.
 Sentences explain_old_release(const WaitState& state) {
   const std::set<ServerId>& old = state.reason.servers;
   const std::string cause = clause(old, "runs ", "run ") + state.reason.reason;
-  for (const ServerId id : with_leader(state)) {
-    if (!old.contains(id) || state.reachable.at(state.self).has_leader) continue;
+  const auto is_voter = [](ServerId, const KnownServer& server) { return server.is_voter; };
+  const size_t voters = reachable_where(state, is_voter).size() + state.missing.size();
+  const auto first = state.reachable.find(*old.begin());
+  if (2 * old.size() <= voters || first == state.reachable.end())
     return {cause,
-            fmt::format("Install Paddock {} on this server instead, and upgrade one release at a time: "
-                        "see docs/upgrading.md",
-                        zab::release_name(zab::release_after(state.reachable.at(id).log.release)))};
-  }
-  return {cause,
-          fmt::format("Install Paddock {} on {}", zab::release_name(zab::this_release()), list_of(old))};
+            fmt::format("Install Paddock {} on {}", zab::release_name(zab::this_release()), list_of(old))};
+  return {cause, fmt::format("Install Paddock {} on this server instead, and upgrade one release at a time: "
+                             "see docs/upgrading.md",
+                             zab::release_name(zab::release_after(first->second.log.release)))};
 }
 
 Sentences sentences_of(const WaitState& state) {

@@ -70,17 +70,17 @@ TEST_CASE("no forced recovery is advised if it would be refused or would not end
   CHECK_FALSE(mentions(explain(state), "histories continue"));
 }
 
-TEST_CASE("old servers that still serve are upgraded one release at a time, and others at once") {
+TEST_CASE("a majority of old servers is upgraded one release at a time, and a minority at once") {
   WaitState state = beside(holding(4));
   state.reason = {
       AdviceKind::old_release, {ServerId{2}}, zab::describe_old_release(zab::kRelease06OrEarlier)};
   state.reachable.at(ServerId{2}).log.release = zab::kRelease06OrEarlier;
-  const std::string at_once = "Install Paddock " + zab::release_name(zab::this_release()) + " on server 2";
-  CHECK_THAT(explain(state), EndsWith(at_once));
-  state.reachable.at(ServerId{2}).has_leader = true;
+  CHECK_THAT(explain(state),
+             EndsWith("Install Paddock " + zab::release_name(zab::this_release()) + " on server 2"));
+  state.missing.clear();
+  state.reachable[ServerId{3}] = state.reachable.at(ServerId{2});
+  state.reason.servers.insert(ServerId{3});
   CHECK(mentions(explain(state), "Install Paddock 0.7 on this server instead"));
-  state.reachable.at(state.self).has_leader = true;
-  CHECK_THAT(explain(state), EndsWith(at_once));
 }
 
 TEST_CASE("a quarantine is advised only while the other cluster responds, and with both directories") {
