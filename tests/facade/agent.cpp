@@ -35,7 +35,7 @@ using namespace std::chrono_literals;
 void say(const std::string& line) {
   static std::mutex lock;
   const std::scoped_lock guard(lock);
-  std::cout << line << std::endl;
+  std::cout << line << '\n' << std::flush;
 }
 
 // The same clock as Python's time.monotonic().

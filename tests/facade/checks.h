@@ -26,7 +26,7 @@ inline constexpr auto kPatience = 60s;  // for waits that must succeed, on a mac
 
 inline void expect(bool holds, const char* file, int line, const std::string& what) {
   if (holds) return;
-  std::cerr << file << ':' << line << ": " << what << std::endl;
+  std::cerr << file << ':' << line << ": " << what << '\n';
   std::_Exit(1);
 }
 

@@ -29,7 +29,7 @@ void report(const Words&... words) {
   std::ostringstream line;
   ((line << std::fixed << words << ' '), ...);
   const std::scoped_lock guard(output_lock);
-  std::cout << line.str() << std::endl;
+  std::cout << line.str() << '\n' << std::flush;
 }
 
 // What a work knows of its lock. It uses either its LockScope, or the Connection and the stop token.

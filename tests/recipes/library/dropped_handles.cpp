@@ -4,6 +4,7 @@
 // clang-tidy treats the compiler's warnings as errors.
 #ifdef __clang_analyzer__
 #pragma clang diagnostic ignored "-Wdeprecated-declarations"
+#pragma clang diagnostic ignored "-Wunused-value"
 #pragma clang diagnostic ignored "-Wunused-result"
 #endif
 

@@ -21,7 +21,7 @@ TEST_CASE("UTF-8 is edited by characters, and other text by bytes") {
 TEST_CASE("any bytes pass through the line editor and its output unchanged") {
   // The bytes at the borders of UTF-8's ranges, and those of the characters that stand for bytes.
   constexpr std::string_view kBytes = "a\x80\x8f\x90\x9f\xa0\xba\xbb\xbf\xc0\xc2\xe0\xed\xf0\xf3\xf4\xf5\xff";
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   for (int round = 0; round < 20'000; ++round) {
     std::string bytes = round % 2 == 0 ? "\xf3\xbf" : "";
     for (size_t left = random() % 8; left > 0; --left) bytes += kBytes[random() % kBytes.size()];

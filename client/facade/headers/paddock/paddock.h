@@ -606,7 +606,7 @@ class LockScope : public Connection {
   [[nodiscard]] LockScope combined_with(const LockScope& other) const;
 
   // A scope does not own the session, so Connection::close() does nothing here.
-  void close() const = delete;
+  void close() const = delete; /* NOLINT(bugprone-derived-method-shadowing-base-method) */
 
  private:
   friend class facade::Core;
