@@ -27,12 +27,14 @@ class TestReplica : public Replica, public zookeeper::Service {
         Service(options, session_host(), random, now) {}
 
   // The clients of tests have no sockets, so they get each response in one string.
+  // NOLINTBEGIN(bugprone-derived-method-shadowing-base-method): tests never call these through a Replica
   TestWork take_ready(Now now) {
     TestWork work{Replica::take_ready(now), take_output(now)};
     for (zookeeper::ClientOutput& output : work.clients) output.flatten();
     return work;
   }
   bool idle() const { return Replica::idle() && !has_output(); }
+  // NOLINTEND(bugprone-derived-method-shadowing-base-method)
 };
 
 }  // namespace paddock::replica
