@@ -1,5 +1,5 @@
-// The layout of releases up to 0.3.0, whose data is beside `member`: their rule, and the move of the data into
-// `member`.
+// The layout of releases up to 0.3.0, whose data is beside `member`: their rule, and the move of the data
+// into `member`.
 //
 // Invariants
 // 1. The stamp kLayoutId is durable before the first rename into `member`. Earlier releases refuse it, so
