@@ -3,7 +3,7 @@ if(PADDOCK_WHEEL)  # set by client/python/pyproject.toml
   include(scripts/cmake/PaddockWheel.cmake)
   paddock_wheel_require_compiler()
 endif()
-project(paddock VERSION 0.8.0 LANGUAGES CXX)
+project(paddock VERSION 0.9.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/scripts/cmake")
 include(PaddockCompiler)    # the oldest compilers

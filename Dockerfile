@@ -17,7 +17,7 @@ RUN mkdir unpacked && \
     rm -rf unpacked/lib unpacked/usr/share/man unpacked/usr/share/doc/paddock/docs
 
 FROM debian:12-slim
-LABEL org.opencontainers.image.title="Paddock" org.opencontainers.image.version="0.8.0"
+LABEL org.opencontainers.image.title="Paddock" org.opencontainers.image.version="0.9.0"
 # The "/." tells the entry point that the user has not named these two directories.
 ENV ZOO_CONF_DIR=/conf \
     ZOO_DATA_DIR=/data/. \

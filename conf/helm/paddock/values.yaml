@@ -10,7 +10,7 @@ replicas: 3
 
 image:
   repository: paddock
-  tag: "0.8.0"
+  tag: "0.9.0"
   # Names of Secrets for the registry.
   pullSecrets: []
   # "Always", "IfNotPresent" or "Never". Empty means Kubernetes' default.
