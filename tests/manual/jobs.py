@@ -29,6 +29,7 @@ UPGRADING, MIGRATING = Job.UPGRADE.page, Job.MIGRATE.page
 PLAIN_SERVERS = "zk1:2181,zk2:2181,zk3:2181"
 # For the writer where zk2 is destroyed, because kazoo can spend its whole session timeout on a silent host.
 SURVIVORS = "zk1:2281,zk3:2281"
+PURGE_SCRIPT = Path("/var/lib/dpkg/info/zookeeper.postrm")
 JAAS = "/etc/zookeeper/conf/jaas.conf"
 SUPER_HASH = base64.b64encode(hashlib.sha1(b"super:SECRET").digest()).decode()
 
@@ -407,12 +408,19 @@ class Migration(JobCase):
             echo 'JAVA_OPTS="-XX:-UseContainerSupport -Xmx256m {" ".join(SHORT_RUN)}"' >/etc/default/zookeeper
             update-rc.d zookeeper defaults; systemctl daemon-reload""")
 
+    def install_purge_script(self, host):
+        host.run(f"install -D /dev/stdin {PURGE_SCRIPT}", typed=PURGE_SCRIPT.read_text())
+
+    def purge_zookeeper(self, host):
+        host.run("apt purge zookeeper; test -e /var/lib/zookeeper/paddock/FORMAT")
+
     def start_zookeeper(self, writers_servers=PLAIN_SERVERS, data_directory="/var/lib/zookeeper"):
         missing.require("/usr/share/zookeeper/bin/zkServer.sh", "java", "ps")
         # ZooKeeper 3.8.0 does not reliably form an ensemble from names that resolve to 127.0.1.1, even with quorumListenOnAllIPs.
         members = "".join(f"server.{n}={self.hosts[name].addresses[0]}:2888:3888\n" for n, name in enumerate(FIRST, 1))
         for number, name in enumerate(FIRST, 1):
             self.install_init_script(self.hosts[name])
+            self.install_purge_script(self.hosts[name])
             self.hosts[name].run(f"""cd /etc/zookeeper/conf
                 sed -i 's|^dataDir=.*|dataDir={data_directory}|' zoo.cfg; cat >>zoo.cfg; echo {number} >myid
                 install -d -o zookeeper -g zookeeper /var/{{lib,log}}/zookeeper {data_directory}
@@ -436,6 +444,7 @@ class Migration(JobCase):
         replace, health = Job.MIGRATE.blocks()
         for name in order:
             self.replay(adapt(replace), self.hosts[name])
+            self.purge_zookeeper(self.hosts[name])
             self.replay(health)
             self.check_writer()
         self.assert_servers_run(self.hosts.programs)
@@ -445,7 +454,9 @@ class Migration(JobCase):
             # The next start needs a file in ZooKeeper's directory.
             self.hosts[name].run(f"cat >{JAAS}; echo java.security.auth.login.config={JAAS} >>/etc/paddock/zoo.cfg",
                                  typed='Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_web="secret"; };')
+            self.install_purge_script(self.hosts[name])  # as an upgrade of the package does
             self.hosts[name].run(*blocks(MIGRATING, "After the migration"))
+            self.purge_zookeeper(self.hosts[name])
         # With that file, a restarted server has logins, and still no session secret.
         self.hosts[self.leader_last()[0]].run("systemctl restart paddockd")
         self.intended_findings = {"no_session_secret"}
