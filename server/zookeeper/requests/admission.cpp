@@ -2,15 +2,25 @@
 
 #include "server/zookeeper/api/console_connections.h"
 #include "server/zookeeper/connections/request_summary.h"
+#include "server/zookeeper/operators/operator_rights.h"
 
 namespace paddock::zookeeper {
+namespace {
+
+bool is_exempt_from_rate_limits(const ClientConnection& connection, const znode::State& state) {
+  // An undo can send as much as any other client.
+  if (is_console(connection.id)) return !is_undo(connection.id);
+  // Any client can announce itself as an operator's tool.
+  return connection.is_operator && has_all_rights(state, *connection.identities());
+}
+
+}  // namespace
 
 Admission::Ticket Admission::ticket_for(ClientConnection& connection, const RequestHead& head,
                                         std::string_view frame) {
   Ticket ticket{head, static_cast<int64_t>(frame.size()), {}};
-  // An undo runs on a drained server too, but can send as much as any other client.
   if (!limits_.empty() && head.type != client::OpCode::close_session &&
-      (!connection.is_operator || is_undo(connection.id))) {
+      !is_exempt_from_rate_limits(connection, host_.state())) {
     ticket.limits = limits_.for_request(*Observation::known(connection),
                                         path_asked(head.type, frame.substr(RequestHead::kBytes)));
   }

@@ -9,7 +9,7 @@
 //    its session timeout.
 // 3. Under a rate limit, the requests of a silent client stop. Some libraries (kazoo up to 2.8) send a ping
 //    only after they have received nothing for a third of the timeout.
-// 4. No rate limit delays operators' tools, because they remove it.
+// 4. No rate limit delays the web console, or an operator's tool that has the right to remove it.
 #pragma once
 
 #include <cstdint>

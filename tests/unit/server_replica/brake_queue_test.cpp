@@ -205,6 +205,28 @@ TEST_CASE("an operator's tool is not held back by the limits that it is to remov
   CHECK(tool.heard().size() == 5);
 }
 
+TEST_CASE("a client that announces an operator's tool is limited until it has all permissions on the root") {
+  BrakedServer server;
+  server.bob.auth("digest", "admin:secret");
+  const client::SetAclRequest guarded{
+      "/", {client::Acl{client::kPermAll, {"auth", ""}}, client::Acl{client::kPermRead, {"world", "anyone"}}}, -1};
+  server.bob.send(OpCode::set_acl, jute::encoded(guarded));
+  server.persist();
+  REQUIRE(server.bob.heard().back() == "2 ok");
+
+  client::ConnectRequest request = new_session();
+  request.protocol_version = client::kProtocolOfOperators;
+  Client tool = server.connection();
+  REQUIRE(tool.ask_session(request));
+  server.persist();
+  const std::string login = GENERATE("", "admin:guess", "admin:secret");
+  CAPTURE(login);
+  if (!login.empty()) tool.auth("digest", login);
+  tool.heard();
+  for (int i = 0; i < 5; ++i) tool.get("/app");
+  CHECK(tool.heard().size() == (login == "admin:secret" ? 5U : 1U));
+}
+
 TEST_CASE("only a client whose input cannot be read gets an early ping response that it has not requested") {
   BrakedServer server;
   Client client = server.client();
