@@ -46,10 +46,10 @@ Error add_last_acls(Session& session, int64_t zxid, Nodes& wanted) {
   return {};
 }
 
-std::vector<OwnedAcl> earlier_parent_acl(Session& session, int64_t zxid, const std::string& path) {
+std::vector<OwnedAcl> earlier_acl(Session& session, int64_t zxid, std::string_view path) {
   PastQuery query;
   query.at.zxid = zxid;
-  query.paths = {std::string(parent_path(path))};
+  query.paths = {std::string(path)};
   const Outcome<PastView> view = session.past(std::move(query));
   return view.value.nodes.empty() ? std::vector<OwnedAcl>() : view.value.nodes.front().acl;
 }

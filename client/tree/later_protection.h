@@ -20,7 +20,7 @@ namespace paddock::client::tree {
 Error add_last_acls(Session& session, int64_t zxid, Nodes& wanted);
 
 // Empty if the history does not reveal it.
-std::vector<OwnedAcl> earlier_parent_acl(Session& session, int64_t zxid, const std::string& path);
+std::vector<OwnedAcl> earlier_acl(Session& session, int64_t zxid, std::string_view path);
 // Whether `earlier` let everybody read the parent of `path`, and its present ACL does not.
 bool is_parent_protected_since(Session& session, const std::string& path,
                                const std::vector<OwnedAcl>& earlier);

@@ -1,6 +1,7 @@
 #include "client/tree/restore.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "client/tree/changed_nodes.h"
@@ -102,6 +103,47 @@ Error drop_idle_counters(Session& session, Plan& plan) {
   return {};
 }
 
+// The top-level nodes below which the plan writes open data, and whose own ACL it does not set.
+std::set<std::string_view> kept_gates(const Plan& plan, const std::string& chroot) {
+  std::set<std::string_view> gates;
+  if (!chroot.empty() && top_level_of(chroot) != chroot) return gates;  // the session cannot see its gate
+  std::string_view restored;
+  for (const Step& step : plan.steps) {
+    const std::string_view gate = chroot.empty() ? top_level_of(step.path()) : "/";
+    const bool creates = step.kind == Step::Kind::create || step.kind == Step::Kind::replace;
+    if (gate == step.path()) {
+      if (creates || step.sets_acl) restored = gate;
+    } else if (gate != restored && (creates || step.sets_data) && !is_protected(step.wanted->acl)) {
+      gates.insert(gate);
+    }
+  }
+  return gates;
+}
+
+std::vector<OwnedAcl> earlier_gate_acl(Session& session, const RestoreRequest& request, const Nodes& wanted,
+                                       std::string_view gate) {
+  if (!is_at_or_below(gate, request.policy.root))
+    return request.read_backup ? request.backup_gate_acl() : earlier_acl(session, request.zxid, gate);
+  const auto node = std::ranges::lower_bound(wanted, gate, tree_less, &Node::path);
+  return node != wanted.end() && node->path == gate ? node->acl : std::vector<OwnedAcl>();
+}
+
+// An ACL that was set after the node's creation is deliberate.
+Error check_gates(Session& session, const RestoreRequest& request, const Restore& restore) {
+  if (request.policy.may_add_readers || !request.is_isolated) return {};
+  for (const std::string_view path : kept_gates(restore.plan, request.policy.chroot)) {
+    if (!is_protected(earlier_gate_acl(session, request, restore.wanted, path))) continue;
+    Node gate{std::string(path)};
+    if (Error error = fetch(session, OpCode::get_acl, {&gate})) return error;
+    if (gate.state != State::readable || is_protected(gate.acl) || gate.stat.aversion > 0) continue;
+    if (!request.is_isolated()) break;
+    return failure(gate.path +
+                   " was created again with an open ACL, so isolation no longer protects the nodes below it. "
+                   "Nothing was changed. Set its ACL first, or let everybody read them with --add-readers");
+  }
+  return {};
+}
+
 Error read_both_nodes(Session& session, const RevertRequest& request, Restore& restore) {
   Node& present = restore.present.emplace_back(Node{request.path});
   Error error = sync(session);
@@ -127,8 +169,9 @@ Error prepare_restore(Session& session, const RestoreRequest& request, Restore& 
       restore.present.empty() &&
       is_parent_protected_since(session, root,
                                 request.read_backup ? request.backup_parent_acl()
-                                                    : earlier_parent_acl(session, request.zxid, root));
+                                                    : earlier_acl(session, request.zxid, parent_path(root)));
   restore.plan = make_plan(restore.wanted, restore.present, restore.policy);
+  if (Error error = check_gates(session, request, restore)) return error;
   return request.read_backup ? Error() : drop_idle_counters(session, restore.plan);
 }
 

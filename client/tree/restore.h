@@ -34,9 +34,14 @@ struct RestoreRequest {
   std::function<Error(bool, const std::function<void(Node&&)>&)> read_backup = nullptr;
   // With `read_backup`, and called after it: the ACL that the root's parent had, or an empty one.
   std::function<std::vector<OwnedAcl>()> backup_parent_acl = nullptr;
+  // The same for the top-level node above the root.
+  std::function<std::vector<OwnedAcl>()> backup_gate_acl = nullptr;
+  // Whether the server has isolation. It can cost a connection, so it is asked only if the answer matters.
+  std::function<bool()> is_isolated = nullptr;
 };
 
-// Plans the return of the subtree at Policy::root to the wanted state.
+// Plans the return of the subtree at Policy::root to the wanted state. With isolation, it fails if it would
+// write open nodes below a protected top-level node that was created again with an open ACL.
 Error prepare_restore(Session& session, const RestoreRequest& request, Restore& restore);
 
 struct RevertRequest {

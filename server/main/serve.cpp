@@ -452,6 +452,8 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   net::PortReservation ports(io);
   RevocationFile revocations(io, configured);
   if (auto opened = revocations.open(); !opened) refuse(kBadInvocation, opened.fault(), audit);
+  if (auto kept = check_restored_isolation(origin.config); !kept)
+    refuse(kBadInvocation, kept.fault(), audit);
   check_before_start(configured, ports, audit);
   if (configured.quorum) warn_of_changed_id(configured);
   Settings settings = fit_to_disk(configured);

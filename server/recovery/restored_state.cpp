@@ -58,10 +58,11 @@ Result<std::optional<int64_t>> prepare_restore(znode::State& state, const SeenBy
   return std::optional((*header)->revision_floor);
 }
 
-Status seed_server(const Context& context, const store::DataDirs& place, const znode::State& state) {
+Status seed_server(const Context& context, const store::DataDirs& place, const znode::State& state,
+                   bool is_isolated) {
   return store::seed_directories(context.env, store::resolve_dirs(place.data_dir, place.log_dir), state,
                                  lone_lineage({}, {state.last_applied().epoch(), context.token, Zxid{}}),
-                                 context.wal);
+                                 context.wal, is_isolated);
 }
 
 }  // namespace paddock::recovery

@@ -25,6 +25,7 @@ Result<std::optional<int64_t>> prepare_restore(znode::State& state, const SeenBy
                                                const etcd::RevisionBump& bump, WallTime now);
 
 // Stores `state` under a new cluster identity, as store::seed_directories() describes.
-Status seed_server(const Context& context, const store::DataDirs& place, const znode::State& state);
+Status seed_server(const Context& context, const store::DataDirs& place, const znode::State& state,
+                   bool is_isolated = false);
 
 }  // namespace paddock::recovery

@@ -11,6 +11,7 @@
 #include "server/logging/logger.h"
 #include "server/net/listener.h"
 #include "server/net/tls/tls_context.h"
+#include "server/store/directory/seeding.h"
 #include "server/store/directory/survey.h"
 #include "server/store/java/java_directory.h"
 #include "server/store/java/java_process.h"
@@ -118,6 +119,18 @@ Status check_restrictions(const Settings& settings, store::Recovered& recovered)
                                            : "this server admits callers that ZooKeeper rejects"}});
   }
   return ok_status();
+}
+
+Status check_restored_isolation(const config::Config& config) {
+  const std::string directory = store::DataDirs{config.data_dir}.store().data;
+  std::error_code unknown;
+  if (config.property("paddock.isolation") ||
+      !std::filesystem::exists(store::kIsolatedFile.in(directory), unknown))
+    return ok_status();
+  return make_fault(
+      "{} was restored from the backups of servers with isolation, and more clients could read its nodes "
+      "without that. Set paddock.isolation=true on all servers, or paddock.isolation=false to open the nodes",
+      directory);
 }
 
 Status reserve_ports(const Settings& settings, net::PortReservation& ports) {

@@ -26,6 +26,9 @@ Status check_restrictions(const Settings& settings);
 // this marks it as one that does not vote until a leader has synchronized it.
 Status check_restrictions(const Settings& settings, store::Recovered& recovered);
 
+// Fails if an offline restore has marked the data as isolated, and paddock.isolation has no value.
+Status check_restored_isolation(const config::Config& config);
+
 // Reserves every port without which the server does not start. The admin and metrics ports are optional.
 Status reserve_ports(const Settings& settings, net::PortReservation& ports);
 

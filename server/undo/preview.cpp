@@ -42,8 +42,9 @@ tree::Error plan_deletion(tree::Session& session, int64_t now_ms, Preview& previ
                             .deletes = false,
                             .repairs = true,
                             .now_ms = now_ms};
-  error = tree::prepare_restore(session, {.policy = policy, .zxid = preview.at, .limits = preview.limits},
-                                preview.restore);
+  tree::RestoreRequest request{.policy = policy, .zxid = preview.at, .limits = preview.limits};
+  request.is_isolated = [&preview] { return preview.is_isolated; };
+  error = tree::prepare_restore(session, request, preview.restore);
   if (!error || error->cause != tree::Failure::Cause::missing_parent) return error;
   while (error->path != "/" && tree::is_absent_now(session, parent_path(error->path)))
     error->path = std::string(parent_path(error->path));

@@ -18,6 +18,7 @@ namespace paddock::undo {
 struct Preview {
   console::UndoTarget target;
   client::tree::ReadLimits limits;
+  bool is_isolated = false;           // the server has paddock.isolation
   int64_t at = 0;                     // the zxid of the wanted state; 0: it was not found
   client::tree::DeletionStart start;  // if the history was searched for it
   client::tree::Restore restore;      // empty with an error
@@ -26,7 +27,7 @@ struct Preview {
   client::tree::Error error;
 };
 
-// Fills in a preview of which `target` and `limits` are set. It writes nothing. `now_ms`: since 1970.
+// Fills in a preview of which the first three members are set. It writes nothing. `now_ms`: since 1970.
 void prepare_preview(client::tree::Session& session, int64_t now_ms, Preview& preview);
 
 }  // namespace paddock::undo

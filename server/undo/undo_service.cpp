@@ -178,9 +178,11 @@ void UndoService::start_next() {
   while (!running_ && !queue_.empty()) {
     const JobPtr job = std::move(queue_.front());
     queue_.pop_front();
-    if (job->stage == Job::Stage::planning)
+    if (job->stage == Job::Stage::planning) {
       job->preview->limits = {kMostNodes,
                               std::clamp(host_.spare_memory() / kMemoryFactor, kLeastBytes, kMostBytes)};
+      job->preview->is_isolated = host_.is_isolated;
+    }
     const ConnectionId id{zookeeper::kFirstUndoConnection + ++last_connection_};
     connection_ =
         std::make_shared<LocalConnection>(host_.loop, host_.service, host_.on_work, id, job->visitor);

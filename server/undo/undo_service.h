@@ -52,6 +52,7 @@ class UndoService {
     // The memory that the server can spare, in bytes.
     std::function<size_t()> spare_memory;
     std::function<bool(const std::string& token)> is_logged_in;
+    bool is_isolated = false;
   };
   using Reply = std::function<void(http::AnswerMaker)>;
 

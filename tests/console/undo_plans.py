@@ -182,6 +182,18 @@ class SameAsShell(UndoCase):
 
 
 class Plans(UndoCase):
+    def test_no_undo_fills_an_isolated_node_that_was_created_again_with_an_open_acl(self) -> None:
+        self.serve({"paddock.isolation": "true"})
+        self.zk.create("/web", acl=PRIVATE)
+        self.zk.create("/web/secret", b"gold")
+        admin = Undoer(self.port, SUPER)
+        point = admin.point()
+        self.zk.delete("/web", recursive=True)
+        self.zk.create("/web")
+        self.assertIn("Set its ACL first", str(admin.plan("/web/secret", at=point)["failure"]))
+        self.assertTrue(admin.apply(admin.plan("/web", at=point))["is_complete"])
+        self.assertEqual((self.zk.get_acls("/web")[0], self.zk.get("/web/secret")[0]), (PRIVATE, b"gold"))
+
     def test_a_plan_belongs_to_its_token_and_its_login(self) -> None:
         self.serve()
         self.zk.delete(self.zk.create("/secret", b"gold", acl=PRIVATE))

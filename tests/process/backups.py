@@ -241,7 +241,7 @@ class Backups(ServerCase):
         ensemble.kill(*ensemble.followers())
         ensemble.wait_for("the loss of the quorum", lambda: not leader.mode())
         _, _, err = self.ask("restore", "--from", self.folder, port=leader.settings["admin.serverPort"])
-        self.assertIn("cannot show its changes", err)
+        self.assertRegex(err, "(?s)cannot show its changes.*when the server has a leader")
         self.assertNotIn("docs/backup.md#copy-the-files-of-a-running-server", err)
 
     def run_with_failing_calls(self, errors, *words, wrapper=()):
@@ -456,6 +456,22 @@ class Backups(ServerCase):
         listed = self.paddock("-o", "json", "backup", "--list", self.folder)[1].splitlines()
         self.assertEqual([json.loads(line)["zxid"] for line in listed], zxids[1:])
 
+    def test_a_restore_that_cannot_save_the_present_tree_changes_it_only_on_request(self):
+        self.start()
+        self.taken()
+        tree = data_of(self.server.address)
+        self.create("/work")
+        # These directories make the first and the last step of saving fail, also for root.
+        for obstacle in ("LOCK", "ORDER.part/file"):
+            folder = shutil.copytree(self.folder, self.directory / obstacle[:4], ignore=shutil.ignore_patterns("LOCK"))
+            (folder / obstacle).mkdir(parents=True)
+            code, _, err = self.ask("restore", "--from", folder, "--yes")
+            self.assertEqual(code, 1, err)
+            self.assertRegex(err, "(?s)The present tree cannot be saved.*--allow-unsaved")
+            self.assertIn("/work", data_of(self.server.address))
+        self.assertEqual(self.ask("restore", "--from", folder, "--yes", "--allow-unsaved")[0], 0)
+        self.assertEqual(data_of(self.server.address), tree)
+
     def test_a_full_disk_blocks_neither_keep_nor_a_restore(self):
         private = ["unshare", "--map-root-user", "--mount"]
         if subprocess.run([*private, "mount", "-t", "tmpfs", "none", self.directory], capture_output=True, check=False).returncode:
@@ -467,12 +483,12 @@ class Backups(ServerCase):
             self.stamp(self.taken()["name"], days)
         tree = data_of(self.server.address)
         (self.directory / "small").mkdir()
-        for words in ("backup --keep 30", "restore --yes --from"):
+        for words, code in (("backup --keep 30", 0), ("restore --yes --from", 1), ("restore --yes --allow-unsaved --from", 0)):
             self.session.call("setData", set_body("/app", os.urandom(1_000_000)))
             script = f'mount -t tmpfs -o size=3500k none "$1" && cp -r "$2"/. "$1" && "$0" -s 127.0.0.1:{self.server.port} {words} "$1"'
             done = subprocess.run([*private, "sh", "-c", script, cases.options.shell, self.directory / "small", self.folder],
                                   capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual(done.returncode, code, done.stderr)
         self.assertIn("The present tree cannot be saved", done.stderr)
         self.assertTrue(data_of(self.server.address) == tree, "the tree of the newest backup")
 

@@ -10,9 +10,10 @@ import os
 import random
 import re
 import stat
+import subprocess
 from collections import Counter
 
-from shell_case import free_port, main  # isort: skip
+from shell_case import PATIENCE_S, free_port, main  # isort: skip
 from harness.jute import Writer
 from harness.wire import OPEN_ACL, Session, path_body, set_body
 from tree_case import SESSION_TIMEOUT_MS, Node, TreeCase
@@ -185,6 +186,48 @@ class Situations(ReadersCase):
         self.admin(*plain, "backup", "open")
         self.admin("restore", "--from", "open", code=1)
         self.admin(*plain, "cp", "-r", "backup:open:/web/config", "/copy")
+
+    def test_a_backup_that_is_restored_offline_is_not_served_without_a_decision_on_isolation(self):
+        self.admin("backup", "saved")
+        for name, isolation, code, flags in (("closed", "true", 4, ()), ("off", "false", 0, ()), ("open", None, 0, ("--add-readers",))):
+            with self.subTest(name):
+                self.admin("restore", "--from", "saved", "--data-dir", f"{name}/data", *flags)
+                if isolation:
+                    with self.assertRaisesRegex(RuntimeError, "ended with 2(?s:.*)Set paddock.isolation=true"):
+                        self.start_server(name, isolation=None)
+                    check = subprocess.run([self.server.program, "--check", self.directory / name / "zoo.cfg"],
+                                           capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+                    self.assertNotEqual(check.returncode, 0)
+                    self.assertIn("Set paddock.isolation=true", check.stdout)
+                server = self.start_server(name, isolation=isolation)
+                self.assertEqual(self.run_shell("-s", f"127.0.0.1:{server.port}", "get", "/web/config/password")[0], code)
+
+    def test_the_tree_that_a_restore_saves_keeps_its_gates(self):
+        plain = ("-s", f"127.0.0.1:{self.start_server('plain', isolation='false').port}")
+        self.admin(*plain, "backup", "open")
+        saved = re.search(r"--at (\S+)", self.admin("restore", "--yes", "--from", "open"))[1]
+        self.assertIn("Set paddock.isolation=true", self.admin(*plain, "restore", "--yes", "--from", "open", "--at", saved, code=1))
+
+    def test_no_restore_fills_a_gate_that_was_created_again_with_an_open_acl(self):
+        self.admin("backup", "saved")
+        point = hex(self.trees.last_zxid)
+        def recreate():
+            self.admin("deleteall", "/web")
+            self.admin("create", "/web")
+        recreate()
+        missing = ("restore", "--yes", "--missing", "--at", point)
+        for words in ((*missing, "/web"), (*missing, "/"), (*missing, "/web/config"), ("-s", self.address + "/web", *missing, "/"),
+                      ("restore", "--yes", "--from", "saved", "--subtree", "/web/config")):
+            self.assertIn("Set its ACL first", self.admin(*words, code=1))
+            self.assertEqual(self.readable() - self.before, set())
+        for commands in ([("restore", "--yes", "--at", point, "/web")], [(*missing, "--recreated", "/web")],
+                         [("setAcl", "/web", f"digest:{GATES['web'][0][2]}:cdrwa"), (*missing, "/web/config")]):
+            for words in commands:
+                self.admin(*words)
+            self.assertEqual(self.readable(), self.before)
+            recreate()
+        self.admin(*missing, "--add-readers", "/web/config")
+        self.assertIn(("anyone", b"value-1"), self.readable())
 
     def test_a_mirror_that_skips_a_node_for_its_readers_deletes_nothing(self):
         self.assertIn("/public/a is not deleted", self.admin("mirror", "/web/config", "/public", code=1))

@@ -302,6 +302,7 @@ shell::Command etcd_command() {
                 shell::kIncludeHeldFlag,
                 kAllStepsFlag,
                 shell::kBumpRevisionFlag,
+                shell::kAllowUnsavedFlag,
                 shell::kAdminFlag,
                 shell::kDigestFlag},
       .examples = {"etcd import snapshot.db", "etcd restore --from /backups/paddock",

@@ -80,6 +80,7 @@ class OfflineRestore {
     const shell::BackupFolder folder(from_);
     shell::BackupChoice choice(shell_, folder);
     if (const ExitCode code = choice.choose(arguments_); code != ExitCode::ok) return code;
+    is_isolated_ = folder.is_isolated() && !arguments_.has(shell::kAddReadersFlag.name);
     note_later_backups(folder, choice.name());
     store::JavaSnapshotIntake intake = offline_intake();
     const ExitCode code = choice.read([&](std::string_view block) { return intake.feed(block, false); });
@@ -179,7 +180,7 @@ class OfflineRestore {
     const Zxid zxid = state_->last_applied();
     const auto context = context_for_seeding(place_, *state_);
     if (!context) return refuse(context.fault());
-    const Status seeded = recovery::seed_server(*context, place_, *state_);
+    const Status seeded = recovery::seed_server(*context, place_, *state_, is_isolated_);
     give_to_owner(place_, place_.store());
     if (!seeded) {
       shell_.complain(seeded.fault().message);
@@ -208,6 +209,7 @@ class OfflineRestore {
   const std::string from_;
   const store::DataDirs place_;
   std::unique_ptr<znode::State> state_;
+  bool is_isolated_ = false;
   int64_t age_ms_ = 0;
   int64_t lock_delay_ms_ = 0;
   // The highest that clients are known or assumed to have seen

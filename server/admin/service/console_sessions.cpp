@@ -67,7 +67,8 @@ ConsoleSessions::ConsoleSessions(const ServerParts& parts)
       max_request_bytes_(static_cast<size_t>(parts.settings.clients.max_frame)),
       undo_(std::make_unique<undo::UndoService>(undo::UndoService::Host{
           io_, service_, on_work_, parts.settings.clients.max_frame, [this] { return spare_memory(); },
-          [this](const std::string& token) { return find(token) != nullptr; }})) {}
+          [this](const std::string& token) { return find(token) != nullptr; },
+          parts.settings.znode.isolation})) {}
 
 ConsoleSessions::~ConsoleSessions() = default;
 

@@ -158,8 +158,9 @@ CheckOutcome check_configuration(const config::CommandLine& command_line) {
   if (!ports) return refused(ports.fault());
   for (const std::string& advice : config::deployment_advice(*config, this_machine(*config)))
     outcome.text += "advice: " + advice + "\n";
-  const Status logs = check_log_files(*log, *audit);
-  const auto plan = logs ? preview_start(settings->store, settings->znode) : logs.fault();
+  Status files = check_log_files(*log, *audit);
+  if (files) files = check_restored_isolation(*config);
+  const auto plan = files ? preview_start(settings->store, settings->znode) : files.fault();
   if (plan) outcome.text += preview_ignored_members(*settings);
   // zkServer.sh needs the settings to find a running server, also if the next start would fail.
   outcome.text +=

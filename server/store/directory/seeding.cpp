@@ -119,7 +119,7 @@ Status expect_seedable(Env& env, const DataDirs& dirs) {
 }
 
 Status seed_directories(Env& env, const DataDirs& dirs, const znode::State& state, const std::string& lineage,
-                        const WalOptions& wal) {
+                        const WalOptions& wal, bool is_isolated) {
   if (Status vacant = expect_seedable(env, dirs); !vacant.ok()) return vacant;
   const StoreDirectories store = dirs.store();
   const auto locks = lock_store(env, store);
@@ -132,6 +132,7 @@ Status seed_directories(Env& env, const DataDirs& dirs, const znode::State& stat
     done = write_whole_file(env, store.data, kRestoringFile.name, resolved_path(dirs.roots().log));
   if (done.ok()) done = guard_against_java(env, dirs.java().data);
   if (done.ok()) done = clear_interrupted_seeding(env, store);
+  if (done.ok() && is_isolated) done = write_whole_file(env, store.data, kIsolatedFile.name, "");
   if (done.ok()) done = write_seed(env, store, state, lineage, wal);
   return done.ok() ? remove_file_if_there(env, store.data, kRestoringFile.in(store.data)) : done;
 }

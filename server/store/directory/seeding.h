@@ -18,6 +18,9 @@
 
 namespace paddock::store {
 
+// Marks seeded data whose open nodes only isolation protects. The store itself ignores it.
+inline constexpr StoreFile kIsolatedFile{"ISOLATED"};
+
 // The directories may be missing. They may hold what belongs to the machine rather than to the data, such as
 // myid, and quarantined data. The fault names the first other entry. Requires: `dirs` is resolved (survey.h).
 Status expect_seedable(Env& env, const DataDirs& dirs);
@@ -25,6 +28,6 @@ Status expect_seedable(Env& env, const DataDirs& dirs);
 // `state` becomes the base, and the epoch of its last zxid becomes current, with `lineage`. Durable when it
 // returns. Fails as expect_seedable() does, and while a server uses a directory.
 Status seed_directories(Env& env, const DataDirs& dirs, const znode::State& state, const std::string& lineage,
-                        const WalOptions& wal = {});
+                        const WalOptions& wal = {}, bool is_isolated = false);
 
 }  // namespace paddock::store

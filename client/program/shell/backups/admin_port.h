@@ -63,6 +63,8 @@ class AdminPort {
 
   // The last refusal came from a server that serves nobody.
   bool is_out_of_service() const { return is_out_of_service_; }
+  // That server has no leader, and so does not wait for an interrupted restore. 0.8.0 does not reveal it.
+  bool lacks_leader() const { return is_out_of_service_ && client_->status() == 503; }
   // The last snapshot came from a server that reached no quorum, so it can lack acknowledged writes.
   bool may_be_stale() const { return may_be_stale_; }
   // The last snapshot came from a server that reported paddock.isolation.

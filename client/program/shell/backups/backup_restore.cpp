@@ -100,6 +100,7 @@ class RestoreFromBackup {
     if (is_restored()) return nothing_to_do();
     if (changes_) show(*changes_);
     if (const ExitCode code = check_readers(); code != ExitCode::ok) return code;
+    if (const ExitCode code = check_keeping(); code != ExitCode::ok) return code;
     shell_.complain(consequences_of(scope_));
     if (changes_ && changes_->replaces_etcd)
       shell_.complain(
@@ -107,6 +108,7 @@ class RestoreFromBackup {
     if (const ExitCode code = confirm(); code != ExitCode::ok) return code;
     while (!is_restored()) {
       keep_present();
+      if (const ExitCode kept = check_keeping(); kept != ExitCode::ok) return kept;
       const ExitCode code = upload();
       if (!port_.is_rate_limited()) return code;
       if (const ExitCode waited = port_.wait_for_rate_limit(); waited != ExitCode::ok) return waited;
@@ -164,6 +166,18 @@ class RestoreFromBackup {
     shell_.complain("The present tree cannot be saved: " + fault.message);
   }
 
+  ExitCode check_keeping() {
+    if (keeps_present_ || !changes_) return ExitCode::ok;
+    return refuse_unsaved("Correct that, or restore from a copy of the backups on another disk");
+  }
+
+  ExitCode refuse_unsaved(std::string_view remedy) {
+    if (arguments_.has(kAllowUnsavedFlag.name)) return ExitCode::ok;
+    return shell_.fail(ExitCode::refused,
+                       fmt::format("Nothing was changed. {}. To restore without a way back, add {}", remedy,
+                                   kAllowUnsavedFlag.name));
+  }
+
   ExitCode look_at_present() {
     changes_.reset();
     tree::PackedNodes nodes;
@@ -171,7 +185,8 @@ class RestoreFromBackup {
     const ExitCode code = download_backup(shell_, port_, keeps_present_ ? &folder_ : nullptr, now, present_);
     if (code != ExitCode::ok && port_.is_out_of_service()) {
       shell_.complain("The restore therefore cannot show its changes or save the present tree");
-      return ExitCode::ok;
+      // After an election, the same server would accept the upload.
+      return port_.lacks_leader() ? refuse_unsaved("Repeat it when the server has a leader") : ExitCode::ok;
     }
     if (code != ExitCode::ok) return code;
     if (present_.write_fault) give_up_keeping(*present_.write_fault);
@@ -289,7 +304,9 @@ class RestoreFromBackup {
     Backup& present = present_.backup;
     if (!keeps_present_ || !changes_ || (kept_ && kept_->zxid == present.zxid)) return;
     present.is_pre_restore = true;
-    if (const Status added = folder_.add(present); !added.ok()) return give_up_keeping(added.fault());
+    Status added = port_.is_isolated() ? folder_.mark_isolated() : ok_status();
+    if (added.ok()) added = folder_.add(present);
+    if (!added.ok()) return give_up_keeping(added.fault());
     // An attempt that met the rate limit has saved an older state of the same tree.
     if (kept_) {
       if (const Status removed = folder_.remove(kept_->name()); !removed.ok())

@@ -5,7 +5,8 @@
 // 1. Nothing is sent before the whole backup has been read and verified.
 // 2. After a prompt or a wait, the present tree is read again. The plan on the screen and the pre-restore
 //    backup therefore describe the tree that is replaced.
-// 3. A backup directory that cannot be written costs the pre-restore backup, but does not stop the restore.
+// 3. Without --allow-unsaved, nothing is sent before the pre-restore backup is durable. The exception is a
+//    server that waits for an interrupted restore, which has no tree to save.
 // 4. A server that would ignore a part of the request is sent nothing.
 #pragma once
 

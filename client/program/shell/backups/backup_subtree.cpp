@@ -200,6 +200,7 @@ ExitCode restore_subtree_from_backup(Shell& shell, const Arguments& arguments) {
   restore.at = subtree.choice().name();
   restore.zxid = subtree.choice().backup().zxid;
   restore.parent_acl = [&] { return subtree.acl_of(parent_path(stored_root)); };
+  restore.gate_acl = [&] { return subtree.acl_of(tree::top_level_of(stored_root)); };
   restore.read_wanted = [&](bool has_history, const std::function<void(tree::Node &&)>& take) {
     CounterRaiser raiser(shell, has_history, subtree.choice().backup().zxid, take);
     // The plan also needs the ephemeral nodes, by which it recognizes Consul's records.

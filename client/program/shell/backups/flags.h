@@ -21,6 +21,8 @@ inline constexpr FlagSpec kIncludeHeldFlag{
     "--include-held", "", "also restore keys that a lease or a session holds; this can break locks"};
 inline constexpr FlagSpec kAddReadersFlag{"--add-readers", "",
                                           "also restore an earlier ACL that lets more clients read"};
+inline constexpr FlagSpec kAllowUnsavedFlag{
+    "--allow-unsaved", "", "with --from: continue if the present data cannot be saved first"};
 inline constexpr FlagSpec kLogDirFlag{"--log-dir", "DIR", "with --data-dir: that server's dataLogDir"};
 
 }  // namespace paddock::client::shell

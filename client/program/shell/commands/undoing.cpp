@@ -51,8 +51,8 @@ ExitCode restore(Shell& shell, const Arguments& arguments) {
           "restore: {} applies to a subtree, and --from restores the whole tree; add --subtree PATH", flag.name));
   }
   if (arguments.has(kFromFlag.name)) return restore_from_backup(shell, arguments);
-  for (const FlagSpec& flag :
-       {kSubtreeFlag, kZnodesOnlyFlag, kBumpRevisionFlag, kDataDirFlag, kLogDirFlag, kSkipHashCheckFlag}) {
+  for (const FlagSpec& flag : {kSubtreeFlag, kZnodesOnlyFlag, kBumpRevisionFlag, kDataDirFlag, kLogDirFlag,
+                               kSkipHashCheckFlag, kAllowUnsavedFlag}) {
     if (arguments.has(flag.name))
       return shell.wrong_usage(fmt::format("restore: {} needs --from", flag.name));
   }
@@ -89,6 +89,7 @@ Command restore_command() {
            kRecreatedFlag,
            kIncludeHeldFlag,
            kAddReadersFlag,
+           kAllowUnsavedFlag,
            {"--all", "", "show every step, not only the first 20 of each kind"},
            {"--yes", "", "do not ask for confirmation"},
            kAdminFlag,

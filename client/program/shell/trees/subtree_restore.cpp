@@ -4,6 +4,7 @@
 
 #include "client/program/shell/backups/flags.h"
 #include "client/program/shell/commands/consent.h"
+#include "client/program/shell/trees/endpoint.h"
 #include "client/program/shell/trees/subtree.h"
 #include "client/program/shell/trees/zk_past.h"
 #include "client/tree/apply.h"
@@ -24,11 +25,15 @@ tree::RestoreRequest restore_request(Shell& shell, const Arguments& arguments,
   policy.includes_held = arguments.has(kIncludeHeldFlag.name);
   policy.may_add_readers = arguments.has(kAddReadersFlag.name);
   tree::RestoreRequest request{std::move(policy), restore.zxid, restore.needs_persistent_root};
+  request.is_isolated = [&shell] {
+    return Endpoint(shell, {Place::Kind::here, "", "/"}).is_isolated().value_or(false);
+  };
   if (restore.is_from_history) return request;
   request.read_backup = [&restore](bool has_history, const std::function<void(tree::Node &&)>& take) {
     return reported(restore.read_wanted(has_history, take));
   };
   request.backup_parent_acl = restore.parent_acl;
+  request.backup_gate_acl = restore.gate_acl;
   return request;
 }
 

@@ -21,6 +21,8 @@ struct SubtreeRestore {
   std::function<ExitCode(bool, const std::function<void(tree::Node&&)>&)> read_wanted = {};
   // For a backup: the ACL that the root's parent had, or an empty one. It is called after `read_wanted`.
   std::function<std::vector<OwnedAcl>()> parent_acl = {};
+  // The same for the top-level node above the root.
+  std::function<std::vector<OwnedAcl>()> gate_acl = {};
   int64_t zxid = 0;     // of the wanted state
   std::string at = {};  // the value of --at that selects the same state again
   bool is_from_history = true;
