@@ -4,6 +4,7 @@ record.py and stored_formats.py share it, so both use the same configuration and
 contains addresses, so the ports are fixed, and the caller must have a network namespace of its own.
 """
 import contextlib
+import importlib
 import os
 import re
 import subprocess
@@ -37,6 +38,13 @@ def wait_for(what, happened):
         if time.monotonic() > deadline:
             raise AssertionError(f"{what}: not within {PATIENCE_S} s")
         time.sleep(0.02)
+
+
+def make_original(store):
+    """Rewrites PLACE, so that a start does not take the extracted directory for a copy."""
+    place = store / "PLACE"
+    if place.exists():
+        place.write_text(f"paddock-place {run('stat', '--printf', '%.9W', place)}\n")
 
 
 class Deployment(contextlib.ExitStack):
@@ -76,6 +84,11 @@ class Deployment(contextlib.ExitStack):
         address = ["-s", f"127.0.0.1:{server.port}"] if server else []
         return run(self.programs / "paddock", *address, *words,
                    env={"PATH": os.environ["PATH"], "HOME": str(self.directory), "PADDOCK_PASSWORD": SUPER_PASSWORD})
+
+    def connect(self, server, **options):
+        """Returns a connection of the Python package that was built with the programs."""
+        sys.path.insert(0, str(self.programs.parent / "python"))
+        return importlib.import_module("paddock").connect(f"127.0.0.1:{server.port}", session_timeout=PATIENCE_S, **options)
 
     def start_agent(self, server, name="agent"):
         api = Api(8500)

@@ -4,12 +4,17 @@
   record.py build/bin 0.2.0                            writes samples/0.2.0.tar.xz
   record.py OLD/bin NAME --features history backups    for a version that has only these features
 
+The directory `python` beside that of the programs must have the Python package of the same version.
 It works in namespaces of its own, so that the sample contains no path, name or address of this machine.
 """
 import argparse
+import base64
+import contextlib
+import hashlib
 import json
 import os
 import socket
+import struct
 import subprocess
 import sys
 from pathlib import Path
@@ -18,6 +23,7 @@ from deployment import (
     ENTRY_IDENTITY,
     ETCD_PASSWORD,
     EXPORTS,
+    PATIENCE_S,
     SAMPLES,
     SESSION_TIMEOUT_MS,
     SIZES,
@@ -42,11 +48,14 @@ from partition import enter_namespaces
 
 FEATURES = ["history", "backups", "etcd", "merged_tables", "backup_time", "offline_restore", "entry_point", "agent",
             "end_record", "scrub", "changed_timeouts", "ended_leases", "members", "agent_nodes", "compressed_tables",
-            "wal_dir", "dead_hosts", "init", "exports", "isolation"]
+            "wal_dir", "dead_hosts", "init", "exports", "isolation", "compressed_log", "linked_values", "lazy_log", "pair",
+            "recoveries", "guards", "shared_names", "queues"]
 DIRECTORY = Path("/run/sample")  # enter_namespaces() mounts an empty /run
+SPARSE_COPY = Path("/run/sparse")
 EPHEMERAL, CONTAINER, WITH_TTL = 1, 4, 5
 LONGEST_TTL_MS = 2**40 - 1  # 34 years
 FREQUENT_CHECKPOINTS = {"paddock.checkpoint.tailBytes": 1}
+NOISE = base64.b64encode(hashlib.shake_128().digest(9000))  # Snappy cannot shorten it, but xz finds its repetitions
 
 
 def write_znodes(server, root):
@@ -119,6 +128,12 @@ def write_until_merged(server):
         wait_for("a merge", lambda: client.set("/checkpointed", b"merged") and has_merged())
 
 
+def write_until_spare(server):
+    """Fills half of the log's segment, so that the server prepares the next one."""
+    with super_user(server) as client:
+        wait_for("the spare segment", lambda: client.set("/", NOISE) and any(server.directory.glob("*/paddock/spare.log")))
+
+
 def take_backup(deployment, server):
     contents = {"znodes": read_znodes(server)}
     if "etcd" in deployment.features:
@@ -126,6 +141,20 @@ def take_backup(deployment, server):
     admin = f"127.0.0.1:{server.settings['admin.serverPort']}"  # early versions do not ask the server for it
     taken = deployment.paddock(server, "-o", "json", "backup", "--admin", admin, "--digest", "super", DIRECTORY / "backups")
     return contents | {"zxid": json.loads(taken)["zxid"]}
+
+
+def found_ensemble(deployment):
+    """Lets servers 1 and 2 begin alone. One that joins later gets a random base, but start_outcomes.py names the directories of base 0."""
+    with deployment:
+        founders = [deployment.server("ensemble", number, SIZES["ensemble"]) for number in (1, 2)]
+        for server in founders:
+            server.settings["dataDir"].mkdir(parents=True)
+            (server.settings["dataDir"] / "initialize").touch()
+            server.start()
+        for server in founders:
+            server.wait_ready(PATIENCE_S)
+        for server in founders:
+            assert server.terminate() == 0, server.log_tail()
 
 
 def record_servers(deployment, name):
@@ -147,6 +176,8 @@ def record_servers(deployment, name):
             expected["scrub_time"] = read_scrub_time(first)
         if "merged_tables" in deployment.features and root == "/checkpointed":
             write_until_merged(first)
+        if "compressed_log" in deployment.features and root == "/logged":
+            write_until_spare(first)
         if "backups" in deployment.features and name == "standalone" and settings:  # a backup updates the checkpoint
             expected["backups"].append(take_backup(deployment, first))
             if "backup_time" in deployment.features:
@@ -157,6 +188,10 @@ def record_servers(deployment, name):
             for server in servers:
                 assert server.terminate() == 0, server.log_tail()
         deployment.close()
+    if "compressed_log" in deployment.features:
+        newest = max(first.directory.glob("*/paddock/wal*/*.log"))
+        assert (newest.parents[1] / "FORMAT").read_text().split() == ["paddock-store", "2"]
+        assert b"TXNZ" in newest.read_bytes().partition(b"/logged")[2], "no record after the checkpoint is compressed"
     return expected
 
 
@@ -175,6 +210,51 @@ def record_compressed_table(deployment):
     tables = [path.read_bytes() for path in (server.settings["dataDir"] / "paddock/checkpoint").glob("*.ldb")]
     assert any(b"compressed" in table and value not in table for table in tables), "no table is compressed"
     return znodes
+
+
+def record_linked_values(deployment):
+    """Overwrites a node until the change history refers to the log. Returns the SHA-256 of its value by zxid."""
+    values = [b"%d %s%s" % (number, NOISE, b"x" * (number % 2 * 4000)) for number in range(80)]  # the log compresses every second
+    with deployment:
+        (server,) = deployment.start("linked", {"paddock.history.maxBytes": 2 << 20})
+        with super_user(server) as client:
+            client.create("/large")
+            digests = {hex(client.set("/large", value).mzxid): hashlib.sha256(value).hexdigest() for value in values}
+        assert server.terminate() == 0, server.log_tail()
+    history = server.settings["dataDir"] / "paddock/history"
+    assert any(path.stat().st_nlink == 2 for path in history.glob("*.values")), "no segment of the log is linked"
+    segments = [path.read_bytes() for path in history.glob("*.past")]
+    assert any(b"pas3" in segment and b"slev" in segment for segment in segments), "no closed segment has references"
+    return digests
+
+
+def record_lazy_log(deployment):
+    """With forceSync=no, the checkpoint gets a node that the log has not synced."""
+    with deployment:
+        (server,) = deployment.start("lazy", FREQUENT_CHECKPOINTS | {"forceSync": "no"})
+        with super_user(server) as client:
+            zxid = client.exists(client.create("/unsynced", b"in the checkpoint")).czxid
+            wait_for("the checkpoint", lambda: client.set("/", b"") and int(server.metrics()["paddock_checkpoint_zxid"]) >= zxid)
+        znodes = read_znodes(server)
+    assert any((server.settings["dataDir"] / "paddock/wal/END.log.new").read_bytes()[80:88]), "the end record has no mark"
+    return znodes
+
+
+def record_recovery(deployment):
+    """Replaces the disk of server 3, and keeps the old one in `retired`."""
+    with deployment:
+        servers = [deployment.server("replaced", number, 3).start() for number in (1, 2, 3)]
+        with super_user(servers[2].wait_ready(PATIENCE_S)) as client:
+            client.create("/before")
+        assert servers[2].terminate() == 0, servers[2].log_tail()
+        (DIRECTORY / "retired").mkdir()
+        servers[2].directory.rename(DIRECTORY / "retired/3")
+        servers[2].start().wait_ready(PATIENCE_S)
+        with super_user(servers[0].wait_ready(PATIENCE_S)) as client:
+            client.create("/after")
+            entry = struct.pack(">qi", 3, client.last_zxid >> 32)
+    assert entry in (servers[0].settings["dataDir"] / "paddock/HISTORY").read_bytes(), "HISTORY lacks the recovery"
+    servers[2].wipe()  # the test needs only the old disk
 
 
 def record_offline_restores(deployment):
@@ -249,6 +329,11 @@ def record_init(deployment):
         deployment.paddock(None, "init", DIRECTORY / "prod", *words)
 
 
+def record_shared_names(deployment):
+    for words in (["--shared-name", "zk.example.org,old.example.org"], ["--remove", "old.example.org"]):
+        deployment.paddock(None, "init", DIRECTORY / "isolated", *words)
+
+
 def record_exports(deployment):
     with deployment:
         (server,) = deployment.start("exported")
@@ -258,10 +343,53 @@ def record_exports(deployment):
         return read_znodes(server)
 
 
+def record_guards(deployment):
+    """Backs up and exports an open node that only the ACL of its top-level node protects."""
+    guarded = DIRECTORY / "guarded"
+    with deployment:
+        (server,) = deployment.start("guarded", {"paddock.isolation": "true"})
+        with super_user(server) as client:
+            client.create("/app", acl=[make_digest_acl("alice", "sample", all=True)])
+            client.create("/app/config/token", b"secret", makepath=True)
+        deployment.paddock(server, "backup", "--digest", "super", guarded / "backups")
+        for kind, name in EXPORTS.items():
+            deployment.paddock(server, "--digest", "super", "cp", "-r", "/app/config", f"{kind}:{guarded / name}")
+    server.wipe()
+    assert (guarded / "backups/ISOLATED").exists()
+    assert all('"guard"' in (guarded / name).read_text() for name in ("export/.acl", "export.json"))
+
+
+def record_queues(deployment):
+    """Leaves a failed item, one that was delivered once, two new ones, and a counter in each layout."""
+    with deployment:
+        (server,) = deployment.start("queues")
+        with deployment.connect(server) as zk:
+            zk.enqueue("/jobs", b"failed")
+            zk.take("/jobs").acquire().release()
+            with contextlib.suppress(TimeoutError):
+                zk.take("/jobs", 2, max_attempts=1).acquire()
+            zk.enqueue("/jobs", b"retried")
+            zk.take("/jobs").acquire().release()
+            zk.enqueue("/jobs", b"late", priority=999)
+            zk.enqueue("/jobs", b"urgent", priority=0)
+            assert [len(zk.children(f"/jobs/{name}")) for name in ("entries", "attempts", "failed/entries")] == [3, 1, 1]
+        for layout in ("kazoo", "curator"):
+            with deployment.connect(server, layout=layout) as zk:
+                assert zk.next_id(f"/ids/{layout}", 1000) == 1
+        assert server.terminate() == 0, server.log_tail()
+
+
 def record(deployment):
+    found_ensemble(deployment)
     expected = {name: record_servers(deployment, name) for name in SIZES} | {"features": deployment.features}
     if "compressed_tables" in deployment.features:
         expected["compressed"] = record_compressed_table(deployment)
+    if "linked_values" in deployment.features:
+        expected["linked"] = record_linked_values(deployment)
+    if "lazy_log" in deployment.features:
+        expected["lazy"] = record_lazy_log(deployment)
+    if "recoveries" in deployment.features:
+        record_recovery(deployment)
     if "offline_restore" in deployment.features:
         record_offline_restores(deployment)
     if "entry_point" in deployment.features:
@@ -278,8 +406,14 @@ def record(deployment):
         record_init(deployment)
     if "isolation" in deployment.features:
         deployment.paddock(None, "init", DIRECTORY / "isolated", "zk1", "zk2", "zk3", "--isolate", "--client", "web", "--reader", "monitor")
+    if "shared_names" in deployment.features:
+        record_shared_names(deployment)
     if "exports" in deployment.features:
         expected["exported"] = record_exports(deployment)
+    if "guards" in deployment.features:
+        record_guards(deployment)
+    if "queues" in deployment.features:
+        record_queues(deployment)
     return expected | {"written_by": run(deployment.programs / "paddockd", "--version").strip()}
 
 
@@ -303,7 +437,9 @@ def main():
     with Deployment(options.programs.resolve(), DIRECTORY, options.features) as deployment:
         expected = record(deployment)
     (DIRECTORY / "expected.json").write_text(json.dumps(expected, indent=1, sort_keys=True))
-    run("tar", "--create", "--xz", "--sparse", "--sort=name", "--exclude=server.log", "--file", archive, "-C", DIRECTORY, ".")
+    # Each test extracts the archive, and the preallocated logs have 340 MB of zeros.
+    run("cp", "--archive", "--sparse=always", DIRECTORY, SPARSE_COPY)
+    run("tar", "--create", "--xz", "--sparse", "--sort=name", "--exclude=server.log", "--file", archive, "-C", SPARSE_COPY, ".")
     print(f"{archive}: {archive.stat().st_size // 1024} KiB")
 
 

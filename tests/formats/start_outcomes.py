@@ -13,7 +13,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from deployment import SAMPLES
+from deployment import SAMPLES, make_original
 from harness import cases
 from harness.etcd import run
 from partition import enter_namespaces
@@ -26,7 +26,7 @@ ROLES = {"standalone": ("standalone/1", False, ""),
          "standalone with dataLogDir": ("standalone/1", True, ""),
          "member": ("standalone/1", False, MEMBERS),
          "member with dataLogDir": ("ensemble/1", True, MEMBERS)}
-SMALL_FILES = ["FORMAT", "BASE", "epochs", "HISTORY", "PLACE", "ID", "DIRECTORY_ID", "LOCK", "SCRUB", "BACKUP"]
+SMALL_FILES = ["FORMAT", "BASE", "epochs", "HISTORY", "PLACE", "ID", "DIRECTORY_ID", "LOCK", "SCRUB", "BACKUP", "PAIR"]
 MARKS = ["DAMAGE", "RESTORING", "IMPORTING", "IMPORTED", "EXPORTED", "INITIALIZED"]
 # DATA and LOG are the paddock directories of dataDir and dataLogDir.
 CHANGES = [
@@ -34,11 +34,11 @@ CHANGES = [
     "copy",
     *(f"remove DATA/{name}" for name in [*SMALL_FILES, "history", "checkpoint", "checkpoint/CURRENT", "checkpoint/MANIFEST-*",
                                          "checkpoint/*.ldb", "../version-2"]),
-    *(f"remove LOG/{name}" for name in ["FORMAT", "spare.log", "wal", "wal/END.log.new", "wal/*.log"]),
+    *(f"remove LOG/{name}" for name in ["FORMAT", "PAIR", "spare.log", "wal", "wal/END.log.new", "wal/*.log"]),
     "remove DATA",
     "remove LOG",
     "remove DATA, remove LOG",
-    *(f"corrupt DATA/{name}" for name in ["FORMAT", "BASE", "epochs", "HISTORY", "PLACE", "DIRECTORY_ID", "checkpoint/CURRENT"]),
+    *(f"corrupt DATA/{name}" for name in ["FORMAT", "BASE", "epochs", "HISTORY", "PLACE", "DIRECTORY_ID", "PAIR", "checkpoint/CURRENT"]),
     "corrupt LOG/wal/END.log.new",
     *(f"add DATA/{name}" for name in [*MARKS, "FORMAT.new", "recovery-request", "../initialize", "snapshot.7",
                                       "checkpoint.7/CURRENT", "damaged-1/epochs"]),
@@ -78,9 +78,8 @@ class Directories:
 
     def apply(self, change):
         """Returns False if the sample lacks the file."""
-        place = self.data / "PLACE"
-        if change != "copy" and place.exists():
-            place.write_text(f"paddock-place {run('stat', '--printf', '%.9W', place)}\n")
+        if change != "copy":
+            make_original(self.data)
         applied = [self.apply_step(*step.split(" ")) for step in change.split(", ")]
         return applied[0]
 

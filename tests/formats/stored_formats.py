@@ -4,6 +4,7 @@
   stored_formats.py SERVER [--directory DIR] [test names]        SERVER: a paddockd with a paddock beside it
 """
 import functools
+import hashlib
 import json
 import os
 import shutil
@@ -11,11 +12,13 @@ from pathlib import Path
 
 from deployment import (
     EXPORTS,
+    PATIENCE_S,
     SAMPLES,
     SESSION_TIMEOUT_MS,
     Deployment,
     add_learner,
     etcd_client,
+    make_original,
     read_agent,
     read_dead_host,
     read_etcd,
@@ -136,6 +139,37 @@ class StoredFormats(cases.ServerCase):
     def test_a_compressed_table_is_read(self, deployment, expected):
         self.assert_znodes(read_znodes(*deployment.start("compressed")), expected["compressed"])
 
+    @for_each_sample("linked_values")
+    def test_the_change_history_finds_its_values_in_the_log(self, deployment, expected):
+        (server,) = deployment.start("linked")
+        values = deployment.paddock(server, *(word for zxid in expected["linked"] for word in ("-c", f"get --at {zxid} /large")))
+        self.assertEqual([hashlib.sha256(value.encode()).hexdigest() for value in values.splitlines()], [*expected["linked"].values()])
+
+    @for_each_sample("lazy_log")
+    def test_a_log_that_was_not_synced_may_end_before_the_checkpoint(self, deployment, expected):
+        store = deployment.directory / "lazy/1/data/paddock"
+        make_original(store)
+        newest = max(store.glob("wal/*.log"))
+        content = newest.read_bytes()
+        newest.write_bytes(content[:content.index(b"/unsynced")].ljust(len(content), b"\0"))
+        self.assert_znodes(read_znodes(*deployment.start("lazy")), expected["lazy"])
+
+    @for_each_sample("pair")
+    def test_the_log_of_another_store_is_refused(self, deployment, _):
+        server = deployment.server("ensemble", 1, 3)
+        server.settings["dataLogDir"] = deployment.directory / "ensemble/2/log"
+        self.assertNotEqual(server.start().wait(PATIENCE_S), 0)
+        self.assertIn("belong to different stores", server.log_tail())
+
+    @for_each_sample("recoveries")
+    def test_a_replaced_disk_completes_no_quorum(self, deployment, _):
+        witness, retired = deployment.server("replaced", 1, 3), deployment.server("retired", 3, 3)
+        for server in (witness, retired):
+            make_original(server.settings["dataDir"] / "paddock")
+            server.start()
+        retired.wait_logged("another disk has taken the place of this one", PATIENCE_S)
+        self.assertEqual([server for server in (witness, retired) if server.mode()], [])
+
     @for_each_sample("scrub")
     def test_the_time_of_the_last_scrub_is_kept(self, deployment, expected):
         (server,) = deployment.start("standalone", {"paddock.scrub.intervalSeconds": 0})
@@ -230,6 +264,13 @@ class StoredFormats(cases.ServerCase):
         settings = (isolated / "servers/zk4/zoo.cfg").read_text().splitlines()
         self.assertLessEqual({"paddock.isolation=true", "paddock.reader.monitor=CN=monitor"}, set(settings))
 
+    @for_each_sample("shared_names")
+    def test_init_gives_a_new_server_the_shared_names_and_enforces_its_quotas(self, deployment, _):
+        deployment.paddock(None, "init", deployment.directory / "isolated", "zk4", "zk5")
+        files = deployment.directory / "isolated/servers/zk4"
+        settings = {line for name in ("zoo.cfg", "install.conf") for line in (files / name).read_text().splitlines()}
+        self.assertLessEqual({"enforceQuota=true", "shared-names=zk.example.org", "former-shared-names=old.example.org"}, settings)
+
     @for_each_sample("exports")
     def test_each_export_is_loaded_with_its_acls(self, deployment, expected):
         def exported(znodes):
@@ -240,6 +281,30 @@ class StoredFormats(cases.ServerCase):
             deployment.paddock(server, "--digest", "super", "cp", "-r", "-a", f"{kind}:{deployment.directory / name}", "/app")
             self.assert_znodes(exported(read_znodes(server)), exported(expected["exported"]))
             deployment.close()
+
+    @for_each_sample("guards")
+    def test_the_backup_and_the_exports_of_an_isolated_server_keep_its_protection(self, deployment, _):
+        (server,), guarded = deployment.start("not-isolated"), deployment.directory / "guarded"
+        commands = {f"/{kind}": ["cp", "-r", f"{kind}:{guarded / name}", f"/{kind}"] for kind, name in EXPORTS.items()}
+        commands["/app/config"] = ["restore", "--from", guarded / "backups", "--yes"]
+        for root, command in commands.items():
+            with self.assertRaisesRegex(AssertionError, "--add-readers"):
+                deployment.paddock(server, "--digest", "super", *command)
+            self.assertNotIn(f"{root}/token", read_znodes(server))
+            deployment.paddock(server, "--digest", "super", *command, "--add-readers")
+            self.assertEqual(read_znodes(server.wait_ready())[f"{root}/token"]["data"], "secret")
+
+    @for_each_sample("queues")
+    def test_the_library_continues_a_work_queue_and_its_ids(self, deployment, _):
+        (server,) = deployment.start("queues")
+        with deployment.connect(server) as zk:
+            for queue, data, attempt in (("/jobs", b"urgent", 1), ("/jobs", b"retried", 2), ("/jobs", b"late", 1), ("/jobs/failed", b"failed", 1)):
+                with zk.take(queue, PATIENCE_S) as item:
+                    self.assertEqual((item.data, item.attempt), (data, attempt))
+                    item.complete()
+        for layout in ("kazoo", "curator"):
+            with deployment.connect(server, layout=layout) as zk:
+                self.assertEqual(zk.next_id(f"/ids/{layout}"), 1001)
 
 
 if __name__ == "__main__":
