@@ -156,12 +156,15 @@ class CatchingUp(EnsembleCase):
         ensemble.wait_serving(2, 3)
         session = Session(ensemble[2].address)
         self.assertEqual(pipeline(session, "setData", [set_body(path, os.urandom(500_000)) for path in paths], 4), {0})
-        return ensemble
+        # The log is purged only after a checkpoint, which a slow disk delays. A stop completes it.
+        ensemble.stop()
+        return ensemble.start(2, 3)
 
     def test_a_snapshot_replaces_a_large_tree_without_holding_both(self):
         ensemble = self.fall_behind_a_large_tree()
         ensemble.start()
         print(f"  peak MiB with a tree of 100 MB: {[peak_mib(member) for member in ensemble]}", flush=True)
+        self.assertTrue((ensemble[1].directory / "data/paddock/wal.1").is_dir(), "no snapshot has begun a new log")
         self.assertLess(peak_mib(ensemble[1]), 200)
 
 
