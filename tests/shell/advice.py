@@ -279,10 +279,16 @@ class Logins(ShellCase):
 class Hints(ShellCase):
     def test_a_script_stops_at_a_cd_with_an_unset_variable(self):
         self.out(text="create /app\ncreate /app/app\n")
-        for typed, advice in (("cd", "Write cd /"), ("cd ''", "Write cd /"), ("cd /app/", "Remove the slash")):
-            code, _, err = self.run_shell("-c", typed, "-c", "deleteall app")
+        for typed, advice in (("cd", "Write cd /"), ("cd ''", "Write cd /"), ("cd /app/", "Remove the slash"),
+                              ("cd /", "Write /app"), ("cd /\ncd app", "Write /app/app"),
+                              ("cd /\ncd /app\ncd -", "Write /app")):
+            code, _, err = self.run_shell(text=f"{typed}\ndeleteall app\n")
             self.assertEqual((code, advice in err), (2, True), err)
         self.assertEqual(self.out("-c", "cd /", "-c", "cd app", "-c", "ls"), "[app]\n")
+        for change in ("set app x", "create -s app/", "multi 'delete app/app'", "find app -delete", "mirror /app/app app"):
+            code, _, err = self.run_shell("-c", "cd /", "-c", change)
+            self.assertEqual((code, "Write /app" in err), (2, True), err)
+        self.out(text="cd /\ncd /app\ndeleteall app\ncd ..\nset app x\ncd /\ndeleteall /app\n")
 
     def test_a_habit_from_another_tool_leads_to_the_command_that_works(self):
         for typed, code, advice, corrected in (

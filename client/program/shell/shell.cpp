@@ -131,6 +131,10 @@ ExitCode Shell::resolve_paths(const Command& command, Arguments& arguments) {
 ExitCode Shell::check_path(std::string_view typed, PathUse use) {
   if (use == PathUse::change && current_.destroys) use = PathUse::destroy;
   const Status valid = options_.zkcli_paths ? check_zookeeper_path(typed, use) : check_shell_path(typed, use);
+  if (valid && use != PathUse::read && here_.is_doubtful && !typed.starts_with('/')) {
+    return wrong_usage(fmt::format("The relative path {} follows 'cd /', so a variable may be unset. Write {}",
+                                   typed, resolve_new(typed, use == PathUse::create_sequential)));
+  }
   // Apache's zkCli exits with 1 for an invalid path.
   return valid ? ExitCode::ok
                : fail(options_.zkcli_paths ? ExitCode::refused : ExitCode::usage, valid.fault().message);
@@ -266,17 +270,19 @@ void Shell::close() {
   closed_by_user_ = true;
 }
 
-void Shell::go(std::string path) {
-  before_ = std::exchange(here_, std::move(path));
+void Shell::go(std::string path, std::string_view typed) {
+  const WorkingNode& origin = typed == "-" ? before_ : here_;
+  const bool is_doubtful = typed.starts_with('/') ? typed == "/" && is_script() : origin.is_doubtful;
+  before_ = std::exchange(here_, {std::move(path), is_doubtful});
 }
 
 std::string Shell::resolve(std::string_view typed) const {
-  return resolve_path(here_, typed);
+  return resolve_path(here(), typed);
 }
 
 std::string Shell::resolve_new(std::string_view typed, bool sequential) const {
   if (options_.zkcli_paths) return std::string(typed);
-  return sequential ? resolve_numbered_path(here_, typed) : resolve(typed);
+  return sequential ? resolve_numbered_path(here(), typed) : resolve(typed);
 }
 
 std::string Shell::command_text(const std::vector<std::string>& words) const {
@@ -286,7 +292,7 @@ std::string Shell::command_text(const std::vector<std::string>& words) const {
 
 std::string Shell::prompt() const {
   const std::string_view state = connection_ ? state_name(connection_->state()) : "CLOSED";
-  const std::string where = here_ == "/" ? std::string() : " " + here_;
+  const std::string where = here() == "/" ? std::string() : " " + here();
   const std::string profile =
       options_.profile.empty() ? ""
                                : cell_text(std::filesystem::path(options_.profile).filename().string()) + ' ';

@@ -107,15 +107,17 @@ class Shell {
   bool prints_events();
 
   // --- For commands: the conversation
-  const std::string& here() const { return here_; }
-  void go(std::string path);
+  const std::string& here() const { return here_.path; }
+  bool is_script() const { return !options_.interactive && !options_.single_command; }
+  // `typed`: the argument of the `cd` that leads to `path`.
+  void go(std::string path, std::string_view typed);
   // Where `cd -` goes.
-  const std::string& before() const { return before_; }
+  const std::string& before() const { return before_.path; }
   std::string resolve(std::string_view typed) const;
   // As resolve(), for a node to create. A sequential node may have an empty name: "/queue/".
   std::string resolve_new(std::string_view typed, bool sequential) const;
   // Reports a path that must not be used in this way (path_rules.h). For a command that destroys, every
-  // change counts as PathUse::destroy.
+  // change counts as PathUse::destroy. After a script's `cd /`, a change needs an absolute path.
   ExitCode check_path(std::string_view typed, PathUse use);
   // A command as the user can run it next: at this prompt, or in the system's shell with this session's
   // options.
@@ -131,6 +133,10 @@ class Shell {
   IsolationAdvice& isolation_advice() { return isolation_advice_; }
 
  private:
+  struct WorkingNode {
+    std::string path = "/";
+    bool is_doubtful = false;  // reached from a script's `cd /`, which may have been `cd /$UNSET`
+  };
   // About the command that runs, or that ran last.
   struct CurrentCommand {
     const Command* command = nullptr;
@@ -164,8 +170,8 @@ class Shell {
   const cli::Target initial_target_ = options_;  // without the logins of commands
   Output& out_;
   Notices& notices_;
-  std::string here_ = "/";
-  std::string before_ = "/";
+  WorkingNode here_;
+  WorkingNode before_;
   std::vector<std::string> history_;
   CurrentCommand current_;
   bool quitting_ = false;

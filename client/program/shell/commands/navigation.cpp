@@ -14,7 +14,7 @@ constexpr int64_t kChildrenShown = 100;
 ExitCode cd(Shell& shell, const Arguments& arguments) {
   std::string path = "/";
   // After an unset variable, the next relative path would name another tree.
-  if (const ShellOptions& options = shell.options(); !options.interactive && !options.single_command) {
+  if (shell.is_script()) {
     if (arguments.count() == 0 || arguments.at(0).empty())
       return shell.wrong_usage("cd: a script must name the path, because a variable may be unset. Write cd /");
     if (arguments.at(0).size() > 1 && arguments.at(0).ends_with('/'))
@@ -29,7 +29,7 @@ ExitCode cd(Shell& shell, const Arguments& arguments) {
   }
   const auto stat = shell.zk().exists(path);
   if (!stat) return shell.refuse(stat.err, path);
-  shell.go(path);
+  shell.go(path, arguments.count() > 0 ? arguments.at(0) : "/");
   return ExitCode::ok;
 }
 
