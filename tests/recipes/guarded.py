@@ -181,11 +181,37 @@ class Guarded(cases.ServerCase):
         self.wait_for("the command runs on", lambda: not any(map(is_running, pids)), 60)
 
     def test_a_command_may_handle_sigusr1_and_leave_a_daemon(self):
-        script = "trap 'exit 3' USR1; sleep 1000 >&- 2>&- & echo $!; wait"
+        script = "trap 'exit 3' USR1; setsid sleep 1000 >&- 2>&- & echo $!; wait"
         holder, (daemon,) = self.hold("lock", "job", script=script)
         holder.send_signal(signal.SIGUSR1)
         self.assertEqual(holder.wait(60), 3)
         self.assertTrue(is_running(daemon))
+
+    def test_a_lock_lasts_until_the_background_jobs_of_its_command_have_ended(self):
+        script = "sleep 1000 >&- 2>&- & echo $!; exit 3"
+        holder, (job,) = self.hold("lock", "job", script=script)
+        self.assertRegex(holder.stderr.readline(), f"still held for process {job},.* -- setsid -w COMMAND")
+        self.assertEqual(self.run_one("lock", "job", "--wait", "0", "--", "true")[0], 124)
+        os.kill(job, signal.SIGKILL)
+        self.assertEqual(holder.wait(60), 3)
+
+        holder, (daemon,) = self.hold("lock", "job", script=f"setsid -w sh -c '{script}'")
+        self.assertEqual((holder.wait(60), is_running(daemon)), (3, True))
+
+    def test_a_leadership_lasts_as_long_as_the_daemon_of_its_command(self):
+        script = "setsid sleep 1000 >&- 2>&- & echo $!"
+        leaders = {name: self.hold("elect", name, script=script) for name in ("resigns", "loses")}
+        for name, (holder, (daemon,)) in leaders.items():
+            self.assertRegex(holder.stderr.readline(), f"still held for process {daemon},.* SIGTERM")
+            self.assertEqual(self.run_one("elect", name, "--wait", "0", "--", "true")[0], 124)
+        leaders["resigns"][0].terminate()
+        client = self.kazoo()
+        client.delete("/elections/loses/" + client.get_children("/elections/loses")[0])
+        self.assertEqual([(holder.wait(60), is_running(daemon)) for holder, (daemon,) in leaders.values()],
+                         [(128 + signal.SIGTERM, False), (123, False)])
+
+        code, daemon, _ = self.run_one("elect", "fails", "--", "sh", "-c", f"{script}; exit 3")
+        self.assertEqual((code, is_running(int(daemon))), (3, False))
 
     def test_at_a_terminal_the_command_reads_the_keyboard_and_still_ends_with_paddock(self):
         script = "trap '' HUP; read word; sleep 1000 & echo got $word $$ $!; wait"

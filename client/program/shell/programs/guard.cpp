@@ -252,6 +252,12 @@ class Guard {
         if (!lost_) fail(kGuardLost, "lost: no server has confirmed the session, and it may expire");
         lost_ = true;
         break;
+      case Supervisor::Report::Kind::lingering:
+        warn(fmt::format("still held for process {}, which the command has left running. {}", report.number,
+                         options_.is_election
+                             ? "To stop it and resign, send SIGTERM to paddock"
+                             : "To let such a process run without the lock, write: -- setsid -w COMMAND"));
+        break;
       case Supervisor::Report::Kind::ended:
         result_ = report.number;
         break;
@@ -301,7 +307,9 @@ class Guard {
 
 int run_guarded(const ConnectString& servers, const ClientOptions& client, const GuardOptions& options) {
   const auto supervisor =
-      Supervisor::create(options.command, options.kill_after_ms.value_or(recipes::kUsualGracePeriodMs));
+      Supervisor::create(options.command, options.kill_after_ms.value_or(recipes::kUsualGracePeriodMs),
+                         Supervisor::Terminal::shared,
+                         options.is_election ? Supervisor::Background::all : Supervisor::Background::jobs);
   if (!supervisor) {
     print_error(kGuardFailed, supervisor.fault().message);
     return kGuardFailed;

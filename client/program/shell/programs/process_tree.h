@@ -10,6 +10,7 @@ namespace paddock::client::shell {
 struct Descendant {
   pid_t pid = 0;
   pid_t group = 0;
+  pid_t session = 0;
 };
 
 // Parents come before their children. Empty if /proc is missing or belongs to another PID namespace.

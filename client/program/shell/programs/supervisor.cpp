@@ -50,8 +50,12 @@ bool is_foreground_group(pid_t group) {
 class SupervisorProcess {
  public:
   SupervisorProcess(int socket, std::vector<std::string> command, int64_t kill_after_ms,
-                    Supervisor::Terminal terminal)
-      : socket_(socket), command_(std::move(command)), kill_after_ms_(kill_after_ms), terminal_(terminal) {
+                    Supervisor::Terminal terminal, Supervisor::Background background)
+      : socket_(socket),
+        command_(std::move(command)),
+        kill_after_ms_(kill_after_ms),
+        terminal_(terminal),
+        background_(background) {
     // Signals for `paddock`, by its process group or by its name, must not end the supervisor.
     sigset_t signals;
     sigfillset(&signals);
@@ -73,8 +77,16 @@ class SupervisorProcess {
     }
     for (;;) {
       const bool any_left = reap();
-      if (status_ && (!any_left || (!is_stopping() && !asked_to_end_ && !WIFSIGNALED(*status_)))) break;
-      if (status_) begin_stop();
+      if (status_) {
+        if (!any_left) break;
+        // The number of an empty group can pass to an unrelated one.
+        if (group_ != 0 && ::kill(-group_, 0) != 0 && errno == ESRCH) group_ = 0;
+        if (must_stop_descendants()) {
+          begin_stop();
+        } else if (!lingers()) {
+          break;
+        }
+      }
       wait_until(enforce_deadlines());
       read_orders();
     }
@@ -87,6 +99,26 @@ class SupervisorProcess {
 
   void report(const Supervisor::Report& what) const { ::send(socket_, &what, sizeof what, MSG_NOSIGNAL); }
   bool is_stopping() const { return kill_at_ms_ != kNever; }
+
+  // These two require that the command has exited and has left a process behind.
+  bool must_stop_descendants() const {
+    if (is_stopping() || asked_to_end_) return true;
+    return background_ == Supervisor::Background::all ? status_ != 0 : WIFSIGNALED(status_.value_or(0));
+  }
+  bool lingers() {
+    constexpr int64_t kQuietMs = 1000;  // a daemon needs a moment to leave the session
+    if (background_ == Supervisor::Background::none) return false;
+    const bool counts_daemons = background_ == Supervisor::Background::all;
+    if (counts_daemons && has_reported_lingering_) return true;
+    const std::vector<Descendant> left = descendants();
+    const auto found =
+        counts_daemons ? left.begin() : std::ranges::find(left, ::getsid(0), &Descendant::session);
+    if (found == left.end()) return counts_daemons;
+    exited_ms_ = std::min(exited_ms_, boot_clock_ms());
+    if (boot_clock_ms() >= exited_ms_ + kQuietMs && !std::exchange(has_reported_lingering_, true))
+      report({Supervisor::Report::Kind::lingering, found->pid});
+    return true;
+  }
 
   // The timeout of poll() does not advance while the machine is suspended, so each wait is short.
   void wait_until(int64_t time_ms) const {
@@ -220,6 +252,8 @@ class SupervisorProcess {
   void forward(int signal, bool sent_to_group) {
     if (pid_ == 0) return;
     const bool informs = signal == SIGUSR1 || signal == SIGUSR2;
+    // Background processes that are cut short have not succeeded.
+    if (!informs && status_ == 0 && !is_stopping()) status_ = W_EXITCODE(0, signal);
     asked_to_end_ |= !informs;
     // Many programs skip their cleanup on a second Ctrl-C. Some, such as timeout(1), leave the group.
     if (sent_to_group && ::getpgid(pid_) == callers_group_) return;
@@ -252,6 +286,7 @@ class SupervisorProcess {
   std::vector<std::string> command_;
   const int64_t kill_after_ms_;
   const Supervisor::Terminal terminal_;
+  const Supervisor::Background background_;
   const pid_t callers_group_ = ::getpgrp();
   sigset_t original_mask_{};
   int child_exits_ = -1;
@@ -259,16 +294,19 @@ class SupervisorProcess {
 
   Supervisor::Deadlines deadlines_;
   pid_t pid_ = 0;              // of the command; 0 before it starts
-  pid_t group_ = 0;            // 0 if the command shares the group of `paddock`
+  pid_t group_ = 0;            // 0 if the command shares the group of `paddock`, or its own is empty
   std::optional<int> status_;  // after the command has exited
   bool asked_to_end_ = false;
+  int64_t exited_ms_ = kNever;
+  bool has_reported_lingering_ = false;
   int64_t kill_at_ms_ = kNever;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<Supervisor>> Supervisor::create(const std::vector<std::string>& command,
-                                                       int64_t kill_after_ms, Terminal terminal) {
+                                                       int64_t kill_after_ms, Terminal terminal,
+                                                       Background background) {
   std::array<int, 2> sockets{};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets.data()) != 0) {
     return make_fault("cannot start the supervisor process: {}", std::strerror(errno));
@@ -277,7 +315,7 @@ Result<std::unique_ptr<Supervisor>> Supervisor::create(const std::vector<std::st
   const int error = errno;
   if (pid == 0) {
     ::close(sockets[0]);
-    SupervisorProcess(sockets[1], command, kill_after_ms, terminal).run();
+    SupervisorProcess(sockets[1], command, kill_after_ms, terminal, background).run();
     ::_exit(0);
   }
   ::close(sockets[1]);

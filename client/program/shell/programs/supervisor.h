@@ -10,7 +10,7 @@
 //    extends them. If `paddock` exits, it gets SIGTERM at once and SIGKILL at Deadlines::safe_ms at the
 //    latest.
 // 2. If a signal ends the command, or it exits after a signal that asks for that, `ended` is reported only
-//    after its descendants have exited too. A command that exits by itself may leave a daemon behind.
+//    after its descendants have exited too. If it exits by itself, Background decides.
 // 3. If the supervisor is killed, the kernel kills the command and the command's own process group.
 //
 // Thread rule: one thread.
@@ -44,6 +44,7 @@ class Supervisor {
     enum class Kind {
       not_started,  // `number` is errno
       overdue,      // Deadlines::stop_ms has passed and the command is being stopped
+      lingering,    // the command exited a second ago, and process `number` delays `ended`
       ended,        // `number` is the command's exit code, or 128 plus the signal that ended it
       vanished,     // the supervisor was killed
     };
@@ -55,11 +56,21 @@ class Supervisor {
   // Ctrl-C.
   enum class Terminal { shared, detached };
 
+  // Which of the processes that the command leaves behind count as a part of it.
+  enum class Background {
+    none,
+    // Those in its session. Commands start daemons as a side effect, such as gpg-agent or the master of ssh,
+    // and those would keep a lock for ever.
+    jobs,
+    // Daemons too. If the command has failed they are stopped, so that another candidate can take over.
+    all,
+  };
+
   // Forks the supervisor. Requires: this process has one thread and no connection to a server yet.
   // `kill_after_ms` is the longest time between SIGTERM and SIGKILL.
   static Result<std::unique_ptr<Supervisor>> create(const std::vector<std::string>& command,
-                                                    int64_t kill_after_ms,
-                                                    Terminal terminal = Terminal::shared);
+                                                    int64_t kill_after_ms, Terminal terminal,
+                                                    Background background = Background::none);
   Supervisor(pid_t pid, int socket) : pid_(pid), socket_(socket) {}
   // Stops a command that still runs, and waits for the supervisor's exit.
   ~Supervisor();
