@@ -13,6 +13,7 @@
 #include "client/recipes/private_locks.h"
 #include "client/tls_transport.h"
 #include "protocol/base/paths.h"
+#include "protocol/errands/fork_gate.h"
 
 namespace paddock::facade {
 namespace {
@@ -22,6 +23,11 @@ thread_local int calls_on_this_thread = 0;
 // When the library is loaded, because the program may use OpenSSL before it connects.
 [[gnu::constructor]] void prepare_openssl() {
   client::keep_openssl_during_exit();
+}
+
+// When the library is loaded, because a fork() that has begun skips the handlers that are registered later.
+[[gnu::constructor]] void prepare_forks() {
+  errands::enable_fork_gate();
 }
 
 template <class T>
@@ -105,7 +111,8 @@ Backend::Backend(std::string_view servers, const ConnectOptions& options)
     pipeline_ = std::make_shared<RequestPipeline>(*this);
     open_directories_ = std::make_shared<std::set<std::string>>();
     work_queues_ = std::make_shared<decltype(work_queues_)::element_type>();
-    return std::make_shared<client::Subscription>([this, states] {
+    const std::shared_ptr<void> pauses = errands::pause_during_fork(client->executor());
+    return std::make_shared<client::Subscription>([this, states, pauses] {
       states->cancel();
       leftovers_.reset();
       pipeline_.reset();
@@ -249,6 +256,7 @@ inline namespace v2 {
 Error::~Error() = default;
 
 Connection connect(std::string_view servers, const ConnectOptions& options) {
+  const errands::ForkDelay delay(std::chrono::seconds(10));  // for reading the TLS files and loading Kerberos
   return facade::Core::connection(facade::make_process_local<facade::Backend>(servers, options));
 }
 

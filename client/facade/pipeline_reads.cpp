@@ -11,8 +11,7 @@ namespace {
 
 constexpr size_t kBytesPerName = 64;  // an estimate, because a stat has only the number of children
 
-// A child that is forked while another thread initializes a local static waits for it forever. The first read
-// would initialize these just as Python's fork(), which waits for the first connection, continues.
+// A child that is forked while another thread initializes a local static waits for it forever.
 [[gnu::constructor]] void prepare_fresh_reads() {
   client::proof_question();
   client::proof_answer();

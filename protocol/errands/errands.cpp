@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "protocol/errands/fork_gate.h"
 #include "protocol/errands/stray_thread.h"
 
 namespace paddock::errands {
@@ -22,6 +23,7 @@ void Errands::run(std::function<Answer()> work, std::function<void(const Answer&
     return;
   }
   const bool started = start_stray_thread([answer, ring, work = std::move(work)] {
+    delay_fork_until_thread_exits();
     *answer = work();
     ring();
   });

@@ -14,6 +14,7 @@
 #include <mutex>
 #include <utility>
 
+#include "protocol/errands/fork_gate.h"
 #include "protocol/errands/process_local.h"
 #include "protocol/errands/stray_thread.h"
 
@@ -144,6 +145,7 @@ void LookUps::work() {
     const std::string host = std::move(queue_.front());
     queue_.pop_front();
     lock.unlock();
+    delay_fork_until_thread_exits();
     const NameAnswer answer = ask_system(host);
     lock.lock();
     tell(host, answer);

@@ -82,6 +82,22 @@ class Security(LoginCase):
             """, hosts=f"localhost:{port}")
         self.assertEqual(program.finish(), (["['zookeeper']"] * 10, 0))
 
+    def test_fork_waits_for_a_reconnection_that_is_loading_renewed_tls_files(self):
+        keys = Keys(self.directory / "keys")
+        os.mkfifo(self.directory / "renewed.pem")
+        program = self.program(f"""
+            import shutil, subprocess
+            paddock._native.logger.disabled = True
+            zk = paddock.connect(hosts, tls=paddock.TlsFiles(shutil.copy("{keys.ca}", "ca.pem")))
+            zk.status()
+            os.wait() if os.fork() else os._exit(0)  # after this, the first connection delays no fork()
+            os.rename("renewed.pem", "ca.pem")
+            slow_disk = "exec 3>ca.pem; cp {keys.ca} new.pem; mv new.pem ca.pem; echo; sleep 0.3; touch loaded; cat ca.pem >&3"
+            subprocess.Popen(slow_disk, shell=True, stdout=subprocess.PIPE).stdout.readline()
+            print(os.path.exists("loaded")) if os.fork() else os._exit(0)
+            """, hosts=f"127.0.0.1:{free_port()}")
+        self.assertEqual(program.finish(), (["True"], 0))
+
     def test_exit_frees_the_state_of_openssl_only_if_no_connection_uses_it(self):
         _, port, _ = self.start_with_tls()
         # This handler runs after the clean-up that `import ssl` registers. A connection that is open by then can crash.

@@ -585,9 +585,8 @@ def connect(servers: str | None = None, *, profile: File | None = None, session_
     Each event loop, and each waiting thread or greenlet, uses one file descriptor. No Python code runs on the native threads, so
     a program without an event loop gets log messages during its next call, wait or check().
 
-    A forked child gets its own session. There, the parent's locks count as lost, and its watches raise Forked. If the client is
-    making its first connection, fork() waits for it, for 2 s if no server answers. If the client is reconnecting, the child can
-    inherit a locked mutex of OpenSSL or the resolver, and hang.
+    A forked child gets its own session. There, the parent's locks count as lost, and its watches raise Forked. fork() waits for
+    the client's name lookups and Kerberos requests in progress, for up to 2 s.
     """
     fields = _core.connection_fields(servers, profile, session_timeout, layout, id, tls, login, private_nodes)
     return Connection(_core.Client(fields, _current_owner, is_async=False))
