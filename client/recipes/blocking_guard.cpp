@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "client/recipes/guard_owner.h"
+#include "client/recipes/issued_holds.h"
 #include "client/recipes/per_client.h"
 #include "client/recipes/session_heartbeat.h"
 #include "protocol/errands/stray_thread.h"
@@ -79,6 +80,9 @@ struct LockGuard::State : std::enable_shared_from_this<State> {
     if (loop->on_client_thread()) return {ErrorCode::invalid_callback, {}};
     over.request_stop();
     return loop->run([&] { return hold.release(limits); });
+  }
+  Outcome<Nothing> wait_out_grace_period(const Limits& limits) const {
+    return loop->run([&] { return recipes::wait_out_grace_period(hold ? hold.holding() : nullptr, limits); });
   }
 
   const std::shared_ptr<BlockingLoop> loop;
@@ -203,7 +207,9 @@ void GuardIssuer::release_lost(const Limits& limits) const {
       if (auto alive = state.weak_from_this().lock()) lost.push_back(std::move(alive));
     }
   }
-  for (const auto& state : lost) state->release(limits);
+  for (const auto& state : lost) {
+    if (state->wait_out_grace_period(limits)) state->release(limits);
+  }
 }
 
 }  // namespace paddock::blocking

@@ -7,6 +7,7 @@
 //
 // Asking again: a thread that asks for a lock first releases its own lost guards of the same path and client,
 // so `guard = lock.acquire()` does not wait for its own node. Live guards and those of other threads stay.
+// With the default LossPolicy, the request first waits until the work's time to stop has passed.
 // * A guard belongs to the thread that acquired it, or that last assigned it to a variable.
 // * A guard that is moved into a new object, such as a worker's lambda or a queue, belongs to the thread that
 //   then checks it with is_lost(), lost(), wait_lost() or operator bool. If several threads do, the one that
@@ -89,7 +90,7 @@ struct GuardIssuer {
   // as lost if one of them is. Requires: `guards` has the capacity.
   void issue_into(std::vector<LockGuard>& guards, recipes::Hold hold,
                   std::vector<std::stop_token> group) const;
-  // Releases the calling thread's lost guards. The deletions continue after a limit is reached.
+  // Releases the calling thread's lost guards. Deletions that have begun continue after a limit is reached.
   void release_lost(const Limits& limits) const;
 };
 

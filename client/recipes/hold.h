@@ -12,7 +12,9 @@
 //
 // Asking again: a request to a recipe object first releases the lost handles that this object has returned,
 // so `hold = co_await lock.acquire()` does not wait for its own node. It releases no live handle. The object
-// cannot tell coroutines apart: give each its own object, or call keep_until_released() on their handles.
+// cannot tell coroutines apart, so the request first waits until the time has passed that the default
+// LossPolicy gives the work to stop. With another policy, give each coroutine its own object, or call
+// keep_until_released() on their handles.
 // Once an object has served two callers at a time, it releases nothing, and each must release its own handle.
 // It concludes that from two requests in flight, or from a successful request that began beside a live
 // handle.

@@ -2,7 +2,22 @@
 
 #include <algorithm>
 
+#include "client/recipes/session_heartbeat.h"
+
 namespace paddock::recipes {
+
+Async<Outcome<Nothing>> wait_out_grace_period(std::shared_ptr<Holding> holding, Limits limits) {
+  const auto period = holding ? holding->period() : nullptr;
+  if (!period || !period->is_over()) co_return Outcome<Nothing>{};
+  const ClientPtr& zk = holding->client();
+  const Deadline end = Deadline::in_ms(period->remaining_ms() + grace_period_ms(zk->negotiated_timeout_ms()));
+  const Limits until(Deadline::until(std::min(end.at(), limits.deadline.at())), limits.stop);
+  client::Wakeup wake(zk->executor());
+  const std::stop_callback on_release(holding->released(), wake.notifier());
+  const bool is_released = co_await wake.wait(until);
+  if (is_released || end.passed()) co_return Outcome<Nothing>{};
+  co_return Outcome<Nothing>{ErrorCode::operation_timeout, {}, limits.cause()};
+}
 
 void IssuedHolds::State::add(std::span<const Hold> holds) {
   if (is_shared) return;
@@ -40,6 +55,8 @@ Async<void> IssuedHolds::Request::release_lost(Limits limits) {
   if (lost.empty()) co_return;
   const auto work = [lost](const std::stop_token&) -> Async<Outcome<Nothing>> {
     for (const auto& holding : lost) holding->mark_lost();
+    const Limits none;
+    for (const auto& holding : lost) co_await wait_out_grace_period(holding, none);
     for (const auto& holding : lost) co_await holding->end();
     co_return Outcome<Nothing>{};
   };

@@ -17,6 +17,11 @@
 
 namespace paddock::recipes {
 
+// Waits for the rest of the time that LossPolicy::before_expiry gives the work of a lost handle to stop, or
+// until the node is released. The caller of a request may not be the one that does that work.
+// `holding` may be null.
+Async<Outcome<Nothing>> wait_out_grace_period(std::shared_ptr<Holding> holding, Limits limits);
+
 class IssuedHolds {
   struct State;
 

@@ -8,7 +8,7 @@
 // A reader must release its lock before it asks to write. Otherwise it waits for itself, or gets
 // bad_arguments with LockOptions::reentrant.
 //
-// A request first releases this object's lost handles (hold.h), so give each coroutine its own object.
+// A request first releases this object's lost handles (hold.h).
 #pragma once
 
 #include <string>

@@ -10,7 +10,7 @@
 // Naming::bridge fails with bad_arguments. No layout serves both libraries, because kazoo counts every child
 // of <path> as a lease, including Curator's two directories.
 //
-// A request first releases this object's lost handles (hold.h), so give each coroutine its own object.
+// A request first releases this object's lost handles (hold.h).
 #pragma once
 
 #include <cstdint>

@@ -99,14 +99,14 @@ class ConfirmedPeriod {
  public:
   ConfirmedPeriod(SessionId session, int64_t end_ms) : session_(session), end_ms_(end_ms) {}
 
-  // Reads the clock.
+  // These two read the clock. The time is negative after the end.
+  int64_t remaining_ms() const;
   bool is_over() const { return remaining_ms() <= 0; }
   // Triggered on the client's executor, soon after is_over() has become true.
   std::stop_token over() const { return over_.get_token(); }
 
  private:
   friend class SessionHeartbeat;
-  int64_t remaining_ms() const;
   // False if it is over or belongs to another session.
   bool extend(const SessionConfirmation& confirmation);
 

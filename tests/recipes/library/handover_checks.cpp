@@ -217,6 +217,39 @@ void an_asynchronous_recipe_releases_only_its_own_lost_handles(const std::string
   EXPECT(kept.is_lost() && probed(attempt(shared)).busy());
 }
 
+// The work could belong to another thread or coroutine than the request. `attempt` takes the Limits.
+template <class Attempt>
+void check_time_to_stop(BlockingClient& zk, const Attempt& attempt) {
+  const auto held = OK(attempt(kPatience));
+  auto last_held = std::chrono::steady_clock::now();
+  // This stalls the heartbeats until the loss, which the session outlives.
+  zk.call([&] {
+    EXPECT(eventually([&] {
+      const auto now = std::chrono::steady_clock::now();
+      if (!held.is_lost()) last_held = now;
+      return held.is_lost();
+    }));
+  });
+  const std::chrono::milliseconds time_to_stop(zk.client()->negotiated_timeout_ms() / 4);
+  EXPECT(eventually([&] { return static_cast<bool>(probed(attempt(time_to_stop / 4))); }));
+  EXPECT(std::chrono::steady_clock::now() - last_held >= time_to_stop);
+}
+
+void asking_again_leaves_the_work_its_time_to_stop(const std::string& servers) {
+  in_threads(2, [&](int index) {
+    ClientOptions options{.renew_sessions = true};
+    options.session.timeout_ms = 4000;
+    BlockingClient zk(servers, options);
+    if (index == 0) {
+      Lock lock(zk, "/grace/blocking");
+      return check_time_to_stop(zk, [&](const Limits& limits) { return lock.acquire(limits); });
+    }
+    recipes::Lock lock(zk.client(), "/grace/asynchronous");
+    check_time_to_stop(zk,
+                       [&](const Limits& limits) { return zk.run([&] { return lock.acquire(limits); }); });
+  });
+}
+
 void a_shared_asynchronous_recipe_releases_no_handle(const std::string& servers) {
   Disconnectable client(servers);
   recipes::Semaphore pool(client.zk.client(), "/async/pool", 2, {.lost_when = kAtOnce});
@@ -405,6 +438,8 @@ Checks handover_checks() {
        a_destroyed_latch_does_not_wait_for_other_callbacks},
       {"handover: asking again releases only the threads own lost guard",
        asking_again_releases_only_the_threads_own_lost_guard},
+      {"handover: asking again leaves the work its time to stop",
+       asking_again_leaves_the_work_its_time_to_stop},
       {"handover: a moved guard belongs to the thread that checks it",
        a_moved_guard_belongs_to_the_thread_that_checks_it},
       {"handover: a guard in a local variable needs no check", a_guard_in_a_local_variable_needs_no_check},
