@@ -258,7 +258,7 @@ class Client(ServerCase):
         leader = self.ensemble.wait_leader()
         self.followers = [number for number in self.ensemble.members if number != leader]
         servers = ",".join("{}:{}".format(*self.ensemble[number].address) for number in self.followers)
-        command = ["ip", "netns", "exec", f"s{CLIENTS}", Path(cases.options.shell).resolve(), "-s", servers]
+        command = ["ip", "netns", "exec", f"s{CLIENTS}", Path(cases.options.shell).resolve(), "--keep-going", "-s", servers]
         self.shell = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         self.addCleanup(self.end_shell)
         self.ask()
