@@ -58,10 +58,10 @@ class OneServer(InstallerCase):
         self.assertIn("expired on", self.shell(install("zk1", directory="expired")))
         self.restart("zk1", "start")
         self.shell("cp -r prod damaged; sed -i '$d' damaged/servers/zk1/server.pem")
-        self.assertIn("is damaged", self.shell(install("zk1", directory="damaged")))
+        self.assertIn("is damaged", self.shell(install("zk1", directory="damaged"), code=1))
         self.assert_certificate_is_from("prod")
 
-        output = self.shell(self.init_on_day(2, "prod --renew zk1"))
+        output = self.shell(self.init_on_day(2, "prod --renew zk1"), code=1)
         self.assertIn("is valid only from", output)
         self.assertNotIn("installed the certificate", output)
         self.shell(f"{AS_WEB} ls /")
@@ -81,7 +81,9 @@ class OneServer(InstallerCase):
         for option in ("--verify", "--restart"):
             self.assertIn("round 2 needs a valid certificate", self.shell(install("zk1", option), code=1))
         self.assertEqual((self.certificate(), self.hosts["zk1"].log().count("event=start ")), before)
-        self.apply("prod --renew")
+        self.assertIn("round 2 needs a valid certificate", self.shell(install("zk1"), code=1))
+        self.assertIn("round 2 of --new-ca needs install.sh --restart", self.apply("prod --renew", code=1))
+        self.assertIn("installed the revocations", self.apply("prod --revoke web"))
         self.assertIn("round 2 of --new-ca still needs install.sh --restart", self.shell(install("zk1", "--verify")))
         self.shell(install("zk1", "--restart"))
         self.assert_certificate_is_from("prod")
@@ -99,12 +101,13 @@ class OneServer(InstallerCase):
         self.apply("prod zk1")
         self.shell("cp -r prod outdated")
         self.assertEqual(changes_in(self.apply("prod --shared-name lb")), ["zk1: installed the certificate", "zk1: changed"])
-        output = self.shell(self.init_on_day(0.5, "outdated --renew"))
+        output = self.shell(self.init_on_day(0.5, "outdated --renew"), code=1)
         self.assert_certificate_is_from("prod")
         self.shell(self.init_on_day(0.5, re.search("`paddock init (DIR --shared-name lb)`", output)[1].replace("DIR", "outdated")))
         self.assert_certificate_is_from("outdated")
         self.shell(self.init_on_day(0.6, "outdated --remove lb"))
         self.assert_certificate_is_from("outdated")
+        self.assertIn("this host has a newer one", self.apply("prod --shared-name lb2", code=1))
 
     def test_a_release_without_isolation_is_refused(self):
         server = self.hosts["zk1"]
@@ -279,7 +282,7 @@ class Restored(InstallerCase):
         self.shell("paddock init prod --new-ca")
         self.assertIn("Run install.sh --verify for zk1 zk2, and then install.sh --restart", self.shell(install("zk3", "--restart"), code=1))
         self.shell(f"{install('zk1', '--verify')}; {install('zk2', '--verify')}")
-        self.assertIn("Run install.sh --restart for it", self.shell(install("zk3")))
+        self.assertIn("Run install.sh --restart for it", self.shell(install("zk3"), code=1))
         self.assertIn("restarted server 3", self.shell(install("zk3", "--restart")))
         self.shell("ssh zk3 cat /etc/paddock/session-secret | cmp - prod/servers/zk3/session-secret")
         self.shell(f"paddock -s zk3:2281 -t {TIMEOUT_S} get /shop")

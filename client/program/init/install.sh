@@ -8,7 +8,8 @@
 # started, unless --no-start is given. Later runs install the certificate, the revocations, the administrators and the
 # readers. Isolation, a new super password and a round of `paddock init --new-ca` are installed only while the server is stopped.
 # A working certificate is replaced only by a valid one that is newer or of a later round.
-# An invalid line of the revocation list becomes a comment. Everything else is then installed, and the exit code is 1.
+# The exit code is 1 if the host keeps an older certificate or round, or if an invalid line of the revocation list has become
+# a comment. Everything else is installed first. A missing round does not fail a run that installs revocations.
 # --restart drains and stops the server, installs everything, starts it, and waits until it serves.
 # With --if-needed, a running server restarts only for isolation, a password or a round that it lacks.
 # --verify only checks that the host is ready for this round. A host gets a round only if all others have passed that.
@@ -110,8 +111,10 @@ report_invalid_line() { # LINE
 
 finish() {
   if [ -n "$changes" ]; then say changed; else say unchanged; fi
-  [ -n "$disabled" ] || exit 0
-  printf '%s\n' "$(uname -n): these lines of $etc/$revoked were invalid, and revoke nothing now:$disabled
+  [ -n "$disabled$left_out" ] || exit 0
+  [ -z "$left_out" ] || say "$left_out
+Everything else is installed. Run the commands after this one too" >&2
+  [ -z "$disabled" ] || printf '%s\n' "$(uname -n): these lines of $etc/$revoked were invalid, and revoke nothing now:$disabled
 Correct each line there and remove its #; see docs/tls.md#the-revocation-list. Then run this again, and any commands after it" >&2
   exit 1
 }
@@ -298,15 +301,28 @@ END
 
 record_shared_names() { [ -z "$(wanted shared-names)$(text_of $shared)" ] || put_text 644 $shared "$(wanted shared-names)"; }
 
+# Whether the host's certificate does all that this directory's would.
+is_superseded() {
+  [ -z "$host_flaw" ] && [ "$new_begins" != 0 ] && [ "$new_begins" -lt "$host_begins" ] || return 1
+  for name in $(wanted shared-names); do
+    case " $(text_of $shared) " in *" $name "*) ;; *) return 1 ;; esac
+  done
+}
+
 install_certificate() {
-  if [ -n "$unfit" ]; then
-    warn "the certificate is not installed, because $unfit"
-  else
+  if [ -z "$unfit" ]; then
     put 600 server.pem $etc/server.pem
     record_shared_names
     [ -z "$flaw" ] || warn "$flaw"
+  elif is_superseded; then
+    warn "the certificate is not installed, because $unfit"
+  else
+    left_out="the certificate is not installed, because $unfit"
   fi
 }
+
+# A round can wait for days, and must not keep a script from taking a revocation to the other hosts meanwhile.
+leave_out_round() { if has_changed $revoked; then warn "$1"; else left_out=$1; fi; } # REASON
 
 # A host on which somebody has set paddock.isolation keeps that value.
 host_isolation() { text_of zoo.cfg | setting '\(zookeeper\.\)\?paddock\.isolation' - | tr '[:upper:]' '[:lower:]'; }
@@ -471,7 +487,7 @@ check_id_is_free() {
 Add $host from the current copy. If that line does mean this host, use --no-start"
 }
 
-option='' if_needed='' named='' unverified='' disabled='' changes=''
+option='' if_needed='' named='' unverified='' disabled='' left_out='' changes=''
 case ${1-} in --no-start | --restart | --verify | --remove) option=$1 && shift ;; esac
 case ${1-} in --if-needed) if_needed=$1 && shift ;; esac
 # What the script has found out on the operator's machine.
@@ -605,13 +621,13 @@ else
   fi
   if [ -n "$obstacle" ]; then
     if [ "$option" = --restart ] || [ "$host_rounds" -ge "$rounds" ]; then fail "$obstacle"; fi
-    warn "the certificate is not installed, because $obstacle"
+    leave_out_round "the certificate is not installed, because $obstacle"
   fi
   if is_running && ! needs_restart; then
     confirm_isolation
     report_access
     ! has_changed server.pem || say "installed the certificate"
-    has_round || [ -n "$obstacle" ] || say "the certificate and round $round of --new-ca need install.sh --restart"
+    has_round || [ -n "$obstacle" ] || leave_out_round "the certificate is not installed, because round $round of --new-ca needs install.sh --restart"
     $has_password || say "the new super password needs install.sh --restart"
     ! lacks_isolation || say "isolation needs install.sh --restart"
     # The next command may stop another server.
