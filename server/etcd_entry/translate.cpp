@@ -291,7 +291,9 @@ class Translator {
     set("paddock.verifyPeerAddresses", true);
     set("paddock.sharedPeerPort", true);
     // etcd's reads are linearizable by default, so they see a write that only a follower has committed.
-    set("paddock.followerCommit", true);
+    // ZooKeeper's are not, and one voter without the setting turns it off for the cluster.
+    if (!result_.settings.contains("clientPort") && !result_.settings.contains("secureClientPort"))
+      set("paddock.followerCommit", true);
     // Paddock's defaults correspond to etcd's default of 1000 ms.
     const int64_t timeout_ms =
         std::clamp<int64_t>(flags_.number("election-timeout").value_or(0), 1000, 50'000);

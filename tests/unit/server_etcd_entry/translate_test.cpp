@@ -79,6 +79,13 @@ TEST_CASE("etcd's flags turn follower commit on, unless PADDOCK_SETTINGS turns i
   CHECK(!config_of(line, off).flag("paddock.followerCommit", true));
 }
 
+TEST_CASE("follower commit is not the default of a member that serves ZooKeeper's clients") {
+  const Environment open = GENERATE(Environment{{"PADDOCK_CLIENT_ADDRESS", "2181"}},
+                                    Environment{{"PADDOCK_SETTINGS", "clientPort=2181"}},
+                                    Environment{{"PADDOCK_SETTINGS", "secureClientPort=2281"}});
+  CHECK(!config_of(kThree + std::string(" --name=a"), open).property("paddock.followerCommit"));
+}
+
 TEST_CASE("Paddock's own variables open its ports and override settings") {
   const config::Config config =
       config_of("--log-level=warn", {{"PADDOCK_CLIENT_ADDRESS", "2181"},
