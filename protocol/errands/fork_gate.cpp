@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::chrono::seconds kForkDelayForThread(2);
 constexpr std::chrono::seconds kForkDelayForLoops(5);
+constexpr std::chrono::milliseconds kPauseForOtherLoops(100);
 
 constinit std::atomic<bool> is_fork_gate_enabled = false;
 
@@ -27,6 +28,7 @@ class ForkGate {
  public:
   struct Loop {
     boost::asio::any_io_executor executor;
+    bool is_asked = false;  // pause() is queued or running
     bool is_paused = false;
   };
 
@@ -34,7 +36,9 @@ class ForkGate {
     if (!is_fork_gate_enabled) return;
     std::unique_lock guard(mutex_);
     delays_.erase(::gettid());
-    wait_until_open(guard);
+    ++waiting_;
+    opened_.wait(guard, [this] { return !is_closed_; });
+    stop_waiting();
     forget_finished_delays();
     delays_[::gettid()] = std::chrono::steady_clock::now() + limit;
   }
@@ -49,40 +53,51 @@ class ForkGate {
   void remove(const std::shared_ptr<Loop>& loop) {
     const std::scoped_lock guard(mutex_);
     loops_.erase(loop);
-    changed_.notify_all();
+    progress_.notify_all();
   }
 
   void close() {
     std::unique_lock guard(mutex_);
+    delays_.erase(::gettid());  // a plugin or a signal handler may fork in a thread that delays
     // Those who waited for the last fork() go first, or a series of forks could starve them.
-    changed_.wait(guard, [this] { return !is_closed_ && waiting_ == 0; });
+    progress_.wait(guard, [this] { return !is_closed_ && waiting_ == 0; });
     is_closed_ = true;
     // Nothing announces the exit of a detached thread.
     for (forget_finished_delays(); !delays_.empty(); forget_finished_delays())
-      changed_.wait_for(guard, std::chrono::milliseconds(1));
-    for (const auto& loop : loops_) boost::asio::post(loop->executor, [this, loop] { pause(*loop); });
-    changed_.wait_for(guard, kForkDelayForLoops,
-                      [this] { return std::ranges::all_of(loops_, &Loop::is_paused); });
+      progress_.wait_for(guard, std::chrono::milliseconds(1));
+    for (const auto& loop : loops_) ask_to_pause(loop);
+    progress_.wait_for(guard, kForkDelayForLoops,
+                       [this] { return std::ranges::all_of(loops_, &Loop::is_paused); });
+    is_forking_ = true;
   }
   void open() {
     const std::scoped_lock guard(mutex_);
-    is_closed_ = false;
-    changed_.notify_all();
+    is_closed_ = is_forking_ = false;
+    opened_.notify_all();
+    progress_.notify_all();
   }
 
  private:
-  void pause(Loop& loop) {
+  void pause(const std::shared_ptr<Loop>& loop) {
     std::unique_lock guard(mutex_);
-    loop.is_paused = true;
-    changed_.notify_all();
-    wait_until_open(guard);
-    loop.is_paused = false;
-  }
-  // These two require mutex_.
-  void wait_until_open(std::unique_lock<std::mutex>& guard) {
+    loop->is_paused = true;
+    progress_.notify_all();
     ++waiting_;
-    changed_.wait(guard, [this] { return !is_closed_; });
-    if (--waiting_ == 0) changed_.notify_all();
+    const auto is_open = [this] { return !is_closed_; };
+    opened_.wait_for(guard, kPauseForOtherLoops, is_open);
+    if (is_forking_) opened_.wait(guard, is_open);
+    stop_waiting();
+    loop->is_paused = loop->is_asked = false;
+    // Another loop is late. This one runs its handlers meanwhile, or it could lose its locks.
+    if (is_closed_) ask_to_pause(loop);
+  }
+  // These three require mutex_.
+  void ask_to_pause(const std::shared_ptr<Loop>& loop) {
+    if (!std::exchange(loop->is_asked, true))
+      boost::asio::post(loop->executor, [this, loop] { pause(loop); });
+  }
+  void stop_waiting() {
+    if (--waiting_ == 0) progress_.notify_all();
   }
   void forget_finished_delays() {
     std::erase_if(delays_, [now = std::chrono::steady_clock::now()](const auto& delay) {
@@ -90,9 +105,12 @@ class ForkGate {
     });
   }
 
-  std::mutex mutex_;  // guards all members, and Loop::is_paused
-  std::condition_variable changed_;
+  std::mutex mutex_;  // guards all members, and the flags of each Loop
+  // With a single one, each loop that pauses would wake all that have paused.
+  std::condition_variable progress_;  // for close()
+  std::condition_variable opened_;
   bool is_closed_ = false;
+  bool is_forking_ = false;  // close() has returned
   int waiting_ = 0;
   std::map<pid_t, std::chrono::steady_clock::time_point> delays_;  // the limit of each thread
   std::set<std::shared_ptr<Loop>> loops_;

@@ -4,11 +4,13 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <catch2/catch.hpp>
 #include <chrono>
 #include <functional>
+#include <future>
 #include <thread>
 
 #include "protocol/errands/errands.h"
@@ -20,11 +22,16 @@ namespace {
 // Stands for a global lock of OpenSSL or the resolver.
 std::atomic<bool> is_in_library = false;
 
-void use_library() {
+void use_library_until(const std::function<void()>& finish) {
   is_in_library = true;
   is_in_library.notify_all();
   std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  finish();
   is_in_library = false;
+}
+
+void use_library() {
+  use_library_until([] {});
 }
 
 bool child_finds_library_free() {
@@ -69,6 +76,38 @@ TEST_CASE("fork() waits until the library's threads have left foreign code") {
     for (int i = 0; i < 2; ++i) CHECK(child_finds_library_free());
     io.stop();
   }
+  SECTION("an event loop that is late, while the others continue") {
+    boost::asio::io_context other;
+    const auto work = boost::asio::make_work_guard(io);
+    const auto other_work = boost::asio::make_work_guard(other);
+    const std::shared_ptr<void> pauses = pause_during_fork(io.get_executor());
+    const std::shared_ptr<void> other_pauses = pause_during_fork(other.get_executor());
+    std::promise<void> heartbeat;
+    const std::future<void> sent = heartbeat.get_future();
+    boost::asio::post(io, [&] {
+      use_library_until([&] {
+        boost::asio::post(other, [&] { heartbeat.set_value(); });
+        sent.wait();
+      });
+    });
+    const std::jthread loop([&] { io.run(); });
+    const std::jthread other_loop([&] { other.run(); });
+    CHECK(child_finds_library_free());
+    sent.wait();
+    io.stop();
+    other.stop();
+  }
+}
+
+TEST_CASE("fork() does not wait for its own thread") {
+  enable_fork_gate();
+  const std::chrono::seconds limit(20);
+  const auto end = std::chrono::steady_clock::now() + limit;
+  const ForkDelay delay(limit);
+  const pid_t child = ::fork();
+  if (child == 0) ::_exit(0);
+  CHECK(std::chrono::steady_clock::now() < end);
+  CHECK(::waitpid(child, nullptr, 0) == child);
 }
 
 }  // namespace
