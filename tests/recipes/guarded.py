@@ -198,6 +198,28 @@ class Guarded(cases.ServerCase):
         holder, (daemon,) = self.hold("lock", "job", script=f"setsid -w sh -c '{script}'")
         self.assertEqual((holder.wait(60), is_running(daemon)), (3, True))
 
+    def test_a_lock_waits_for_a_background_job_without_reading_the_list_of_processes_again(self):
+        holder, (supervisor, job) = self.hold("lock", "job", script="sleep 1000 >&- 2>&- & echo $PPID $!")
+        self.assertIn(f"still held for process {job},", holder.stderr.readline())
+        def bytes_read():
+            return Path(f"/proc/{supervisor}/io").read_text().splitlines()[0]
+        before = bytes_read()
+        self.assertEqual(self.run_one("lock", "job", "--wait", "1", "--", "true")[0], 124)
+        self.assertEqual(bytes_read(), before)
+
+    def test_a_lock_waits_for_a_background_job_if_proc_does_not_show_it(self):
+        # /proc then belongs to another PID namespace.
+        private = ["unshare", "--map-root-user", "--pid", "--kill-child"]
+        if subprocess.run([*private, "true"], capture_output=True, check=False).returncode:
+            self.skipTest("no PID namespace")
+        holder = subprocess.Popen([*private, cases.options.shell, "-s", self.servers, "lock", "job", "--",
+                                   "sh", "-c", "exec 3<&0; cat <&3 2>&- & exit 3"],
+                                  text=True, start_new_session=True, stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.addCleanup(holder.kill)
+        self.assertIn("still held for process group", holder.stderr.readline())
+        holder.communicate(timeout=60)
+        self.assertEqual(holder.returncode, 3)
+
     def test_a_leadership_lasts_as_long_as_the_daemon_of_its_command(self):
         script = "setsid sleep 1000 >&- 2>&- & echo $!"
         leaders = {name: self.hold("elect", name, script=script) for name in ("resigns", "loses")}

@@ -4,6 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
 
 #include "client/program/shell/connection_diagnosis.h"
@@ -253,7 +254,8 @@ class Guard {
         lost_ = true;
         break;
       case Supervisor::Report::Kind::lingering:
-        warn(fmt::format("still held for process {}, which the command has left running. {}", report.number,
+        warn(fmt::format("still held for process {}{}, which the command has left running. {}",
+                         report.number < 0 ? "group " : "", std::abs(report.number),
                          options_.is_election
                              ? "To stop it and resign, send SIGTERM to paddock"
                              : "To let such a process run without the lock, write: -- setsid -w COMMAND"));

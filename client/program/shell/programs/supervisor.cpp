@@ -109,14 +109,20 @@ class SupervisorProcess {
     constexpr int64_t kQuietMs = 1000;  // a daemon needs a moment to leave the session
     if (background_ == Supervisor::Background::none) return false;
     const bool counts_daemons = background_ == Supervisor::Background::all;
-    if (counts_daemons && has_reported_lingering_) return true;
-    const std::vector<Descendant> left = descendants();
-    const auto found =
-        counts_daemons ? left.begin() : std::ranges::find(left, ::getsid(0), &Descendant::session);
-    if (found == left.end()) return counts_daemons;
+    const auto counts = [&](pid_t session) {
+      return session == ::getsid(0) || (counts_daemons && session >= 0);
+    };
+    // A list of all processes is too costly to read several times a second.
+    if (lingering_ == 0 || !counts(::getsid(lingering_))) {
+      const std::vector<Descendant> left = descendants();
+      const auto found = std::ranges::find_if(left, counts, &Descendant::session);
+      lingering_ = found != left.end() ? found->pid : 0;
+    }
+    // Without /proc, only the command's process group is known.
+    if (lingering_ == 0 && group_ == 0) return counts_daemons;
     exited_ms_ = std::min(exited_ms_, boot_clock_ms());
     if (boot_clock_ms() >= exited_ms_ + kQuietMs && !std::exchange(has_reported_lingering_, true))
-      report({Supervisor::Report::Kind::lingering, found->pid});
+      report({Supervisor::Report::Kind::lingering, lingering_ != 0 ? lingering_ : -group_});
     return true;
   }
 
@@ -297,6 +303,7 @@ class SupervisorProcess {
   pid_t group_ = 0;            // 0 if the command shares the group of `paddock`, or its own is empty
   std::optional<int> status_;  // after the command has exited
   bool asked_to_end_ = false;
+  pid_t lingering_ = 0;  // the process that lingers() has found last
   int64_t exited_ms_ = kNever;
   bool has_reported_lingering_ = false;
   int64_t kill_at_ms_ = kNever;

@@ -44,7 +44,7 @@ class Supervisor {
     enum class Kind {
       not_started,  // `number` is errno
       overdue,      // Deadlines::stop_ms has passed and the command is being stopped
-      lingering,    // the command exited a second ago, and process `number` delays `ended`
+      lingering,    // the command exited a second ago; process `number` (negative: a group) delays `ended`
       ended,        // `number` is the command's exit code, or 128 plus the signal that ended it
       vanished,     // the supervisor was killed
     };
