@@ -207,6 +207,14 @@ class Guarded(cases.ServerCase):
         self.assertEqual(self.run_one("lock", "job", "--wait", "1", "--", "true")[0], 124)
         self.assertEqual(bytes_read(), before)
 
+    def test_a_lock_does_not_wait_for_a_job_that_a_daemon_has_not_reaped(self):
+        # The command exits only after the daemon has left its session.
+        script = "echo $( (sleep 1000 >&- & exec setsid sh -c 'echo $0 $$; exec sleep 1000 >&-' $!) 2>&- &)"
+        holder, (job, daemon) = self.hold("lock", "job", script=script)
+        self.assertIn(f"still held for process {job},", holder.stderr.readline())
+        os.kill(job, signal.SIGKILL)
+        self.assertEqual((holder.wait(60), is_running(daemon)), (0, True))
+
     def test_a_lock_waits_for_a_background_job_if_proc_does_not_show_it(self):
         # /proc then belongs to another PID namespace.
         private = ["unshare", "--map-root-user", "--pid", "--kill-child"]

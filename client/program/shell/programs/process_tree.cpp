@@ -27,7 +27,9 @@ std::multimap<pid_t, Descendant> processes_by_parent() {
     std::istringstream fields(stat.substr(stat.rfind(')') + 1));
     char state = 0;
     pid_t parent = 0;
-    if (fields >> state >> parent >> process.group >> process.session) found.emplace(parent, process);
+    if (!(fields >> state >> parent >> process.group >> process.session)) continue;
+    process.is_zombie = state == 'Z';
+    found.emplace(parent, process);
   }
   return found;
 }

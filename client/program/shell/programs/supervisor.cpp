@@ -46,6 +46,11 @@ bool is_foreground_group(pid_t group) {
   return foreground;
 }
 
+bool is_child(pid_t pid) {
+  siginfo_t ignored{};
+  return pid > 0 && ::waitid(P_PID, static_cast<id_t>(pid), &ignored, WEXITED | WNOHANG | WNOWAIT) == 0;
+}
+
 // The supervisor's side.
 class SupervisorProcess {
  public:
@@ -100,29 +105,33 @@ class SupervisorProcess {
   void report(const Supervisor::Report& what) const { ::send(socket_, &what, sizeof what, MSG_NOSIGNAL); }
   bool is_stopping() const { return kill_at_ms_ != kNever; }
 
-  // These two require that the command has exited and has left a process behind.
+  // These four require that the command has exited and has left a process behind.
   bool must_stop_descendants() const {
     if (is_stopping() || asked_to_end_) return true;
     return background_ == Supervisor::Background::all ? status_ != 0 : WIFSIGNALED(status_.value_or(0));
   }
+  bool counts_session(pid_t session) const {
+    return background_ == Supervisor::Background::all || session == ::getsid(0);
+  }
+  // Returns 0, a process, or the negated number of the command's group if /proc shows nothing.
+  pid_t find_lingering() const {
+    const std::vector<Descendant> left = descendants();
+    if (left.empty()) return -group_;
+    const auto found = std::ranges::find_if(left, [this](const Descendant& process) {
+      // A daemon may never reap its zombie. One of ours may have forked while the list was read.
+      return counts_session(process.session) && (!process.is_zombie || is_child(process.pid));
+    });
+    return found != left.end() ? found->pid : 0;
+  }
   bool lingers() {
     constexpr int64_t kQuietMs = 1000;  // a daemon needs a moment to leave the session
     if (background_ == Supervisor::Background::none) return false;
-    const bool counts_daemons = background_ == Supervisor::Background::all;
-    const auto counts = [&](pid_t session) {
-      return session == ::getsid(0) || (counts_daemons && session >= 0);
-    };
     // A list of all processes is too costly to read several times a second.
-    if (lingering_ == 0 || !counts(::getsid(lingering_))) {
-      const std::vector<Descendant> left = descendants();
-      const auto found = std::ranges::find_if(left, counts, &Descendant::session);
-      lingering_ = found != left.end() ? found->pid : 0;
-    }
-    // Without /proc, only the command's process group is known.
-    if (lingering_ == 0 && group_ == 0) return counts_daemons;
+    if (!is_child(lingering_) || !counts_session(::getsid(lingering_))) lingering_ = find_lingering();
+    if (lingering_ == 0) return background_ == Supervisor::Background::all;
     exited_ms_ = std::min(exited_ms_, boot_clock_ms());
     if (boot_clock_ms() >= exited_ms_ + kQuietMs && !std::exchange(has_reported_lingering_, true))
-      report({Supervisor::Report::Kind::lingering, lingering_ != 0 ? lingering_ : -group_});
+      report({Supervisor::Report::Kind::lingering, lingering_});
     return true;
   }
 
@@ -303,7 +312,7 @@ class SupervisorProcess {
   pid_t group_ = 0;            // 0 if the command shares the group of `paddock`, or its own is empty
   std::optional<int> status_;  // after the command has exited
   bool asked_to_end_ = false;
-  pid_t lingering_ = 0;  // the process that lingers() has found last
+  pid_t lingering_ = 0;  // the last result of find_lingering()
   int64_t exited_ms_ = kNever;
   bool has_reported_lingering_ = false;
   int64_t kill_at_ms_ = kNever;
