@@ -84,6 +84,7 @@ class OneServer(InstallerCase):
         self.assertIn("round 2 needs a valid certificate", self.shell(install("zk1"), code=1))
         self.assertIn("round 2 of --new-ca needs install.sh --restart", self.apply("prod --renew", code=1))
         self.assertIn("installed the revocations", self.apply("prod --revoke web"))
+        self.assertIn("round 2 of --new-ca needs install.sh --restart", self.shell(install("zk1")))
         self.assertIn("round 2 of --new-ca still needs install.sh --restart", self.shell(install("zk1", "--verify")))
         self.shell(install("zk1", "--restart"))
         self.assert_certificate_is_from("prod")

@@ -9,7 +9,7 @@
 # readers. Isolation, a new super password and a round of `paddock init --new-ca` are installed only while the server is stopped.
 # A working certificate is replaced only by a valid one that is newer or of a later round.
 # The exit code is 1 if the host keeps an older certificate or round, or if an invalid line of the revocation list has become
-# a comment. Everything else is installed first. A missing round does not fail a run that installs revocations.
+# a comment. Everything else is installed first. A missing round is only a warning if this directory has revocations.
 # --restart drains and stops the server, installs everything, starts it, and waits until it serves.
 # With --if-needed, a running server restarts only for isolation, a password or a round that it lacks.
 # --verify only checks that the host is ready for this round. A host gets a round only if all others have passed that.
@@ -321,8 +321,8 @@ install_certificate() {
   fi
 }
 
-# A round can wait for days, and must not keep a script from taking a revocation to the other hosts meanwhile.
-leave_out_round() { if has_changed $revoked; then warn "$1"; else left_out=$1; fi; } # REASON
+# A round can wait for days, and must not keep a script, or its repetition, from taking a revocation to the other hosts.
+leave_out_round() { if [ -e $revoked ]; then warn "$1"; else left_out=$1; fi; } # REASON
 
 # A host on which somebody has set paddock.isolation keeps that value.
 host_isolation() { text_of zoo.cfg | setting '\(zookeeper\.\)\?paddock\.isolation' - | tr '[:upper:]' '[:lower:]'; }
