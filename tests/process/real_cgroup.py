@@ -24,7 +24,7 @@ MODULES = ("sch_htb", "cls_u32")
 # The senders' buffers take a whole upload, so that one thread can begin many.
 INIT = """#!/bin/busybox sh
 /bin/busybox --install -s /busybox
-export PATH=/tools:/busybox
+export PATH=/tools:/busybox LD_LIBRARY_PATH={library_path}
 mount -t proc proc /proc && mount -t sysfs sysfs /sys && mount -t devtmpfs devtmpfs /dev && mount -t cgroup2 cgroup2 /sys/fs/cgroup
 echo +memory > /sys/fs/cgroup/cgroup.subtree_control
 sysctl -qw net.ipv4.tcp_mem='250000 250000 250000' net.ipv4.tcp_wmem='4096 2097152 4194304'
@@ -45,9 +45,12 @@ def copy(source, target):
 
 
 def copy_libraries(programs, root):
+    """Returns their search path. The guest has no ld.so.cache, which finds those of a compiler outside /usr/lib."""
     listing = subprocess.run(["ldd", *programs], capture_output=True, text=True, check=True).stdout
-    for library in set(re.findall(r"(/\S+) \(0x", listing)):
+    libraries = set(re.findall(r"(/\S+) \(0x", listing))
+    for library in libraries:
         copy(library, root / library[1:])
+    return ":".join(sorted({os.path.dirname(library) for library in libraries}))
 
 
 def fill_root(root, packages):
@@ -67,8 +70,8 @@ def fill_root(root, packages):
     subprocess.run(["strip", "-o", root / "tools/paddockd", cases.options.server], check=True)
     tc = shutil.which("tc", path=os.environ["PATH"] + ":/usr/sbin") or "tc"
     copy(tc, root / "tools/tc")
-    copy_libraries([python, *library.glob("lib-dynload/*.so"), cases.options.server, tc], root)
-    (root / "init").write_text(INIT.format(python=python))
+    library_path = copy_libraries([python, *library.glob("lib-dynload/*.so"), cases.options.server, tc], root)
+    (root / "init").write_text(INIT.format(python=python, library_path=library_path))
     (root / "init").chmod(0o755)
 
 
