@@ -355,7 +355,9 @@ def record_guards(deployment):
         for kind, name in EXPORTS.items():
             deployment.paddock(server, "--digest", "super", "cp", "-r", "/app/config", f"{kind}:{guarded / name}")
     server.wipe()
+    deployment.paddock(None, "restore", "--from", guarded / "backups", "--data-dir", server.settings["dataDir"])
     assert (guarded / "backups/ISOLATED").exists()
+    assert (server.settings["dataDir"] / "paddock/ISOLATED").exists()
     assert all('"guard"' in (guarded / name).read_text() for name in ("export/.acl", "export.json"))
 
 

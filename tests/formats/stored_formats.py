@@ -294,6 +294,13 @@ class StoredFormats(cases.ServerCase):
             deployment.paddock(server, "--digest", "super", *command, "--add-readers")
             self.assertEqual(read_znodes(server.wait_ready())[f"{root}/token"]["data"], "secret")
 
+    @for_each_sample("guards")
+    def test_a_directory_that_was_restored_from_an_isolated_server_needs_the_setting(self, deployment, _):
+        server = deployment.server("guarded").start()
+        self.assertNotEqual(server.wait(PATIENCE_S), 0)
+        self.assertIn("Set paddock.isolation=true", server.log_tail())
+        self.assertEqual(read_znodes(*deployment.start("guarded", {"paddock.isolation": "true"}))["/app/config/token"]["data"], "secret")
+
     @for_each_sample("queues")
     def test_the_library_continues_a_work_queue_and_its_ids(self, deployment, _):
         (server,) = deployment.start("queues")
