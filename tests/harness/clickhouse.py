@@ -7,7 +7,7 @@ import sys
 
 from .etcd import fetch
 
-CHDB_VERSION = "26.11.1"
+CHDB_VERSION = "26.12.0"
 _CONFIGURATION = """<clickhouse>
 <zookeeper>
   {nodes}<zookeeper_load_balancing>in_order</zookeeper_load_balancing>
