@@ -26,7 +26,8 @@ clientPort=2181
 admin.enableServer=false
 """
 BORROWED = ("etc", "opt", "var/lib", "var/log")  # full of links to the real ones, and of what the machine puts there
-OWN = [f"{folder}/{name}" for folder in BORROWED for name in ("zookeeper", "paddock")]  # never links
+# Never links, because the guides change them: docs/migrating.md deletes a file of dpkg.
+OWN = ["var/lib/dpkg", *(f"{folder}/{name}" for folder in BORROWED for name in ("zookeeper", "paddock"))]
 
 # The first process of a machine: its end is that of all others.
 BOOT = """
