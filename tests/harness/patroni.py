@@ -10,7 +10,7 @@ from .etcd import fetch, skip
 from .etcd_gateway import Gateway
 from .servers import free_port
 
-PATRONI_VERSION = "4.1.5"
+PATRONI_VERSION = "5.0.0"
 OWN_HOST = ["unshare", "--map-user=65534", "--map-group=65534", "--ipc", "--pid", "--mount-proc", "--kill-child"]
 TIMES = {"ttl": 20, "loop_wait": 1, "retry_timeout": 9}  # Patroni accepts no shorter ttl
 
@@ -44,9 +44,11 @@ class Node:
                 "parameters": {"fsync": "off", "shared_buffers": "16MB", "unix_socket_directories": "",
                                "dynamic_shared_memory_type": "mmap"}}}))
         self.log_path = directory / f"{name}.log"
-        environment = os.environ | {"PYTHONPATH": str(fetch("patroni", PATRONI_VERSION)), "HOME": str(directory)}
+        package = fetch("patroni", PATRONI_VERSION)
+        environment = os.environ | {"PYTHONPATH": str(package), "HOME": str(directory)}
+        # As process 1, Patroni starts a child through multiprocessing's fork server, which cannot load the main module of `-m patroni`.
         with open(self.log_path, "wb") as log:
-            self.process = subprocess.Popen([*OWN_HOST, sys.executable, "-m", "patroni", configuration], cwd=directory,
+            self.process = subprocess.Popen([*OWN_HOST, sys.executable, package / "bin/patroni", configuration], cwd=directory,
                                             env=environment, stdout=log, stderr=log)
 
     def has_role(self, role):
