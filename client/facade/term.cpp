@@ -99,8 +99,11 @@ client::Async<Expected<>> Term::finish() {
 client::Async<bool> Term::is_node_missing() const {
   if (!is_connected()) co_return false;
   client::Operations reads = zk()->under(limits()).fresh();
-  const auto node = co_await reads.async_exists(lock_->node(), false, client::use_awaitable);
-  co_return node.err == ErrorCode::no_node || node.err == ErrorCode::session_expired;
+  for (const std::string& path : lock_->nodes()) {
+    const auto node = co_await reads.async_exists(path, false, client::use_awaitable);
+    if (node.err == ErrorCode::no_node || node.err == ErrorCode::session_expired) co_return true;
+  }
+  co_return false;
 }
 
 // no_node: the lock was lost, and the news was still on its way. The deletion is itself the check. A read

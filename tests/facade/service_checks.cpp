@@ -396,7 +396,22 @@ void minimum_hold_outlasts_the_work(Server& server) {
     FAILS(bad_arguments,
           zk.with_lock("/job", min_hold(std::chrono::duration<double>(seconds)), forbidden_work));
   const auto other = connect(server.address());
-  FAILS(lost, zk.with_lock("/job", min_hold(1h), [&](const LockScope&) { delete_lock_node(other, "/job"); }));
+  // The work ends before its client hears that one of the lock's two nodes is gone.
+  const auto holder = connect(server.address("holder"), {.session_timeout = 30s});
+  for (const size_t node : {0U, 1U}) {
+    const std::string path = "/job" + std::to_string(node);
+    Mailbox<LockScope> scopes;
+    const std::jthread job([&] {
+      FAILS(lost, holder.with_lock(path, min_hold(1h), [&](const LockScope& lock) {
+        OK(holder.exists(path));  // the lock's own reads have been answered
+        server.cut_off("holder");
+        OK(other.remove(path + "/" + other.children(path)->at(node)));
+        scopes.put(lock);
+      }));
+    });
+    await(scopes.take().lost());
+    server.reconnect("holder");
+  }
 }
 
 void minimum_hold_ends_early(Server& server) {
