@@ -2,6 +2,7 @@
 """Service discovery of the Python package, beside the discovery ports and the shell: services.py SERVER"""
 import contextlib
 import random
+import socket
 import sys
 import urllib.request
 from pathlib import Path
@@ -231,6 +232,9 @@ class Proxy(DiscoveryCase, Case):
         ensemble, port, checked = self.start_ensemble({"forceSync": "no"}), free_port(), self.backend("checked")
         self.register("web", "checked", "--check-http", f"{checked.url}/health", *FAST_CHECKS, port=checked.port)
         hosts = [self.host("first"), self.host("second")]
+        # As after a restart, a connection of the port is in TIME_WAIT.
+        with socket.create_server(("127.0.0.1", port)) as earlier, socket.create_connection(("127.0.0.1", port)):
+            earlier.accept()[0].close()
         self.program(f"{source}\nproxy('web', {port})", hosts=self.servers)
 
         def expect(*names):
