@@ -64,7 +64,8 @@ class WatchMemory(cases.ServerCase):
 
         leaker.close()
         self.wait_for("the end of the warning", lambda: "low_memory" not in self.findings(), 60)
-        self.assertLess(self.watch_bytes(), 1 << 20)
+        # The server frees watches in slices, and the warning can end before the last one.
+        self.wait_for("the release of the watches", lambda: self.watch_bytes() < 1 << 20, 60)
         self.assertEqual(leak_watches(self.connect(), PREFIX, 5000), 5000)
 
     def test_watches_are_restored_although_new_ones_are_refused(self):
