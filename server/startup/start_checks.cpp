@@ -11,7 +11,7 @@
 #include "server/logging/logger.h"
 #include "server/net/listener.h"
 #include "server/net/tls/tls_context.h"
-#include "server/store/directory/seeding.h"
+#include "server/store/directory/layout.h"
 #include "server/store/directory/survey.h"
 #include "server/store/java/java_directory.h"
 #include "server/store/java/java_process.h"

@@ -78,6 +78,8 @@ inline constexpr std::array kStoreFiles = {
 
 // The operator creates it in dataDir or dataLogDir to declare a server new, as with Apache ZooKeeper.
 inline constexpr StoreFile kInitializeFile{"initialize"};
+// Marks seeded data whose open nodes only isolation protects. The store itself ignores it.
+inline constexpr StoreFile kIsolatedFile{"ISOLATED"};
 
 inline constexpr std::string_view kStoreName = "paddock";
 inline constexpr std::string_view kAsidePrefix = "paddock-";

@@ -77,7 +77,7 @@ Result<bool> may_repeat_seeding(const Survey& survey) {
 }
 
 Status clear_interrupted_seeding(Env& env, const StoreDirectories& directories) {
-  for (const StoreFile& file : {kFormatFile, kBaseFile, kEpochsFile, kLineageFile}) {
+  for (const StoreFile& file : {kFormatFile, kBaseFile, kEpochsFile, kLineageFile, kIsolatedFile}) {
     if (Status done = remove_file_if_there(env, directories.data, file.in(directories.data)); !done.ok())
       return done;
   }

@@ -18,9 +18,6 @@
 
 namespace paddock::store {
 
-// Marks seeded data whose open nodes only isolation protects. The store itself ignores it.
-inline constexpr StoreFile kIsolatedFile{"ISOLATED"};
-
 // The directories may be missing. They may hold what belongs to the machine rather than to the data, such as
 // myid, and quarantined data. The fault names the first other entry. Requires: `dirs` is resolved (survey.h).
 Status expect_seedable(Env& env, const DataDirs& dirs);

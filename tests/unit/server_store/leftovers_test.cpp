@@ -220,6 +220,17 @@ TEST_CASE("the BASE of data that was set aside does not displace the data of a n
   CHECK(driver.state->checksum() == TreeHistory().after(5));
 }
 
+TEST_CASE("a repeated restore does not inherit the isolation of the interrupted one") {
+  FaultyEnv env;
+  znode::State state({});
+  apply_to(state, tree_transaction(1));
+  REQUIRE(seed_directories(env, {"/data", "/log"}, state, "", small_options().wal, true).ok());
+  REQUIRE(*env.exists("/data/paddock/ISOLATED"));
+  env.overwrite("/data/paddock/RESTORING", "/log/");
+  REQUIRE(seed_directories(env, {"/data", "/log"}, state, "", small_options().wal, false).ok());
+  CHECK_FALSE(*env.exists("/data/paddock/ISOLATED"));
+}
+
 TEST_CASE(
     "the mark of a finished restore neither stops a start nor lets another restore overwrite the data") {
   FaultyEnv env;
