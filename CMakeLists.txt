@@ -7,6 +7,7 @@ project(paddock VERSION 0.9.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/scripts/cmake")
 include(PaddockCompiler)    # the oldest compilers
+include(PaddockSteadyWaits) # timeouts on the monotonic clock
 include(PaddockSources)     # paddock_sources(): a room's files
 if(NOT PROJECT_IS_TOP_LEVEL)
   include(PaddockEmbedded)  # the client alone, for another project

@@ -24,7 +24,7 @@ paddock_stage(long
   reused_data_moved duplicate_ids growth growth_tls lost_packets_candidate server_ids lone_member
   # Storage and memory
   backups stored_formats start_outcomes scrub_readers memory_faults diverged_replicas faults_disks slow_disk_reports
-  long_tail mounts journal history_values
+  long_tail mounts journal history_values clock_steps
   memory_returns response_memory slow_senders unread_clients watch_memory receive_buffers large_requests refusals_short run_as_root tree_import
   # Other programs as the reference
   apache_settings tls_trust tls_differential_short interop_session_timeouts interop_together_3.10.0 interop_fetch_3.10.0
