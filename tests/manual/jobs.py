@@ -444,6 +444,7 @@ class Migration(JobCase):
         replace, health = Job.MIGRATE.blocks()
         for name in order:
             self.replay(adapt(replace), self.hosts[name])
+            self.assertFalse(self.hosts[name].succeeds("runuser -u nobody -- test -r /etc/paddock/zoo.cfg"))
             self.purge_zookeeper(self.hosts[name])
             self.replay(health)
             self.check_writer()
