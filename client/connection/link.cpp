@@ -27,6 +27,11 @@ std::shared_ptr<Transport> make_transport(const boost::asio::any_io_executor& ex
   return options.transport ? options.transport(executor) : make_tcp_transport(executor);
 }
 
+// A transport reports only text. OpenSSL names an alert of the server, or the fault of its certificate.
+bool is_tls_refusal(std::string_view reason) {
+  return reason.contains(" alert ") || reason.contains("certificate");
+}
+
 }  // namespace
 
 Link::Link(boost::asio::any_io_executor executor, std::vector<HostPort> hosts, const LinkOptions& options,
@@ -119,6 +124,7 @@ void Link::opened() {
 void Link::settle() {
   if (!attempting_ || session_.state() != SessionState::connected) return;
   attempting_ = false;
+  refusal_.reset();
   settled_ = clock_now().monotonic;
   if (session_.on_read_only_server()) look_for_writer();
 }
@@ -188,8 +194,20 @@ void Link::write() {
   if (!looks_often_ && session_.outstanding() > 0) arm();
 }
 
+// A dead server takes most of the time of each round, so its failure would hide why the others refuse.
+void Link::explain_failure(std::string_view reason) {
+  std::string failure = fmt::format("{}: {}", to_string(host_), reason);
+  if (is_tls_refusal(reason))
+    refusal_ = {host_, failure};
+  else if (refusal_ && refusal_->host == host_)
+    refusal_.reset();
+  else if (refusal_)
+    failure += "; " + refusal_->text;
+  explain(std::move(failure));
+}
+
 void Link::lost(std::string_view reason) {
-  explain(fmt::format("{}: {}", to_string(host_), reason));
+  explain_failure(reason);
   if (has_lasted()) hosts_.succeeded();
   if (scout_) scout_->stop();
   under_way_ = attempting_ = writing_ = false;

@@ -59,7 +59,7 @@ class Link : public std::enable_shared_from_this<Link> {
   Session& session() { return session_; }
   const Session& session() const { return session_; }
   // Why the latest attempt or connection failed, with the server's name, or what explain() was told since.
-  // Empty before the first failure.
+  // Another server's refusal during TLS follows it. Empty before the first failure.
   const std::string& last_error() const { return last_error_; }
   // The same, for any thread.
   std::string copy_of_last_error() const {
@@ -73,6 +73,10 @@ class Link : public std::enable_shared_from_this<Link> {
 
  private:
   using Error = boost::system::error_code;
+  struct Refusal {
+    HostPort host;
+    std::string text;
+  };
 
   void next_host();
   void begin_attempt();
@@ -86,6 +90,7 @@ class Link : public std::enable_shared_from_this<Link> {
   void login_stepped(const std::string& place, uint64_t number, const Result<LoginToken>& token);
   void received(std::string_view bytes);
   void write();
+  void explain_failure(std::string_view reason);
   void lost(std::string_view reason);
   // In a forked child, ends this copy of the session without a request and returns true.
   bool leave_to_parent();
@@ -110,6 +115,7 @@ class Link : public std::enable_shared_from_this<Link> {
   bool wake_posted_ = false;
   mutable std::mutex last_error_lock_;  // held to write last_error_, and to read it on other threads
   std::string last_error_;
+  std::optional<Refusal> refusal_;  // the latest one since the last connection
 
   // One attempt, and the connection that comes of it
   bool under_way_ = false;

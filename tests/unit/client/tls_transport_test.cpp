@@ -8,6 +8,7 @@
 #include <catch2/catch.hpp>
 #include <csignal>
 
+#include "client/client.h"
 #include "client/connection/tls_server_name.h"
 #include "protocol/certs/context_keys.h"
 #include "tests/support/certs/certificates.h"
@@ -160,6 +161,23 @@ TEST_CASE("a client shows its certificate where one is demanded") {
   world.options.keys = file_of(files().client, "client.pem");
   CHECK(world.say_hello() == "hello");
   CHECK(World(files().by_address, true).say_hello().starts_with("failed: "));
+}
+
+TEST_CASE("a silent server does not hide that another one refuses the connection") {
+  World world(files().stranger.issue({{"CN", "server"}}, "IP:127.0.0.1"));
+  const Tcp::acceptor silent(world.io, {boost::asio::ip::make_address("127.0.0.1"), 0});
+  const HostPort dead{"127.0.0.1", silent.local_endpoint().port()};
+  const HostPort refusing{"127.0.0.1", world.echo.port()};
+  ClientOptions options;
+  options.transport = *make_tls_transport(world.options);
+  options.connect_timeout_ms = 2000;
+  Client client(world.io.get_executor(), *parse_connect_string(to_string(dead) + "," + to_string(refusing)),
+                options);
+  const std::string refusal = to_string(refusing) + ": its certificate is refused";
+  while (!client.last_error().starts_with(refusal)) world.io.run_one();
+  while (client.last_error().starts_with(refusal)) world.io.run_one();
+  CAPTURE(client.last_error());
+  CHECK(client.last_error().starts_with(to_string(dead) + ": no session within 2000 ms; " + refusal));
 }
 
 TEST_CASE("files that cannot be used are named before anything is connected") {
