@@ -69,6 +69,16 @@ class Moment(UndeleteCase):
         self.paddock("restore", "--missing", "--yes", "--at", points["13"], "/app")
         self.assertEqual(self.export("/app"), tree)
 
+    def test_a_deletion_that_is_refused_at_its_root_is_reported_and_can_be_undone_whole(self):
+        tree = self.export("/app")
+        self.paddock("setAcl", "/", "world:anyone:r")
+        self.paddock("deleteall", "/app", code=4)
+        self.assertIn("Already deleted below /app: at least 12 nodes", self.messages)
+        self.paddock("history", "-r", "-n", "2", "/app")
+        self.paddock(*shlex.split(re.search("points to go back to: paddock (.*)", self.messages)[1]), code=2)
+        self.paddock("restore", "--missing", "--yes", "--at", re.search(r"--at (0x\w+): before 12 deletions", self.messages)[1], "/app")
+        self.assertEqual(self.export("/app"), tree)
+
     def test_a_recreated_node_gets_a_candidate_and_an_unknown_one_an_error(self):
         self.paddock(text="deleteall /app\ncreate /app\n")
         self.paddock("restore", "--missing", "--yes", "/app", code=2)

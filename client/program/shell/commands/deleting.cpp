@@ -30,8 +30,8 @@ std::optional<int64_t> current_restore_point(Shell& shell, const std::string& pa
   return view.value.zxid;
 }
 
-// `paths` has every child before its parent.
-ExitCode delete_nodes(Shell& shell, const std::vector<std::string>& paths) {
+// `paths` has every child before its parent. `deleted` counts the deletions that the server has confirmed.
+ExitCode delete_nodes(Shell& shell, const std::vector<std::string>& paths, size_t& deleted) {
   Progress progress("deleted", paths.size());
   for (size_t first = 0; first < paths.size(); first += kDeletionsPerStep) {
     const size_t end = std::min(first + kDeletionsPerStep, paths.size());
@@ -41,6 +41,7 @@ ExitCode delete_nodes(Shell& shell, const std::vector<std::string>& paths) {
         shell.zk().call_each<Nothing>(step.size(), [step](Client& client, size_t i, Callback<Nothing> done) {
           client.remove(step[i], -1, std::move(done));
         });
+    for (const auto& outcome : outcomes) deleted += outcome ? 1 : 0;
     for (size_t i = 0; i < outcomes.size(); ++i) {
       // no_node: another client deleted it first.
       if (!outcomes[i] && outcomes[i].err != ErrorCode::no_node)
@@ -72,7 +73,12 @@ ExitCode delete_subtree(Shell& shell, std::string_view command, const std::strin
   std::vector<std::string> paths;
   if (const auto error = list_paths(shell.zk(), path, paths)) return report_error(shell, error);
   std::reverse(paths.begin(), paths.end());
-  return delete_nodes(shell, paths);
+  size_t deleted = 0;
+  const ExitCode code = delete_nodes(shell, paths, deleted);
+  // An error that names only one node would suggest that nothing has changed.
+  if (code != ExitCode::ok && deleted > 0)
+    shell.complain(fmt::format("Already deleted below {}: at least {}", path, node_count_text(deleted)));
+  return code;
 }
 
 ExitCode run_deleteall(Shell& shell, const Arguments& arguments) {

@@ -250,7 +250,7 @@ ExitCode list_changes(Shell& shell, const Arguments& arguments, const std::strin
   if (interrupt::requested()) return shell.interrupted();
   for (const NodeChange& change : changes) show_change(shell, change);
   shell.out().flush();
-  suggest_undelete(shell, changes);
+  suggest_undelete(shell, path, changes);
   if (found.hidden)
     shell.complain("Changes are left out: later ACLs do not let you read the node as it was then");
   const bool is_covered = range.after != 0 && range.after >= found.last.oldest_zxid;

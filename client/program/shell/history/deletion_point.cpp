@@ -151,13 +151,21 @@ void warn_if_within_deletion(Shell& shell, const std::string& root, int64_t zxid
                              root, shell.command_text({"restore", "--missing", root})));
 }
 
-void suggest_undelete(Shell& shell, const std::vector<NodeChange>& changes) {
+void suggest_undelete(Shell& shell, const std::string& root, const std::vector<NodeChange>& changes) {
   const auto deleted = std::ranges::find_if(
       changes, [](const NodeChange& change) { return is_deletion(change) && !is_of_ephemeral(change); });
   if (deleted == changes.end() || !is_absent_now(shell, deleted->path)) return;
   std::string_view top = deleted->path;
   while (top != "/" && is_absent_now(shell, parent_path(top))) top = parent_path(top);
   shell.complain("To undo the deletion: " + shell.command_text({"restore", "--missing", std::string(top)}));
+  if (is_at_or_below(root, top)) return;
+  const auto other = std::find_if(deleted, changes.end(), [top](const NodeChange& change) {
+    return !is_deletion(change) || !is_at_or_below(change.path, top);
+  });
+  if (other == changes.end() || is_deletion(*other)) {
+    shell.complain("If it went beyond that subtree, this lists the points to go back to: " +
+                   shell.command_text({"restore", "--missing", root}));
+  }
 }
 
 }  // namespace paddock::client::shell
