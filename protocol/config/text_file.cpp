@@ -70,7 +70,8 @@ Result<std::string> read_file(const std::string& path) {
   std::error_code error;
   if (std::filesystem::is_directory(path, error)) return make_fault("{} is a directory, not a file", path);
   std::ifstream stream(path, std::ios::binary);
-  if (!stream) return make_fault("cannot read {}: {}", path, std::strerror(errno));
+  if (const int number = errno; !stream)
+    return Fault{fmt::format("cannot read {}: {}", path, std::strerror(number)), FaultKind::system, number};
   std::string bytes;
   std::array<char, 16384> block{};
   while (stream) {

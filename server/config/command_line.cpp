@@ -1,3 +1,5 @@
+#include <cerrno>
+
 #include "protocol/base/text.h"
 #include "protocol/config/text_file.h"
 #include "protocol/membership/membership_lines.h"
@@ -90,6 +92,10 @@ Status read_myid(Config& config, const CommandLine& command_line) {
         fmt::format("{0}; using id {1}, with which this server last ran here. Write {1} to a new myid file",
                     text.fault().message, *id));
     text = std::to_string(*id);
+  }
+  if (!text && text.fault().error_number == EACCES) {
+    return make_fault("{}; run this as the server's user, who must be allowed to read that file",
+                      text.fault().message);
   }
   if (!text) {
     return make_fault("{}; in an ensemble this file must contain the N of this server's own server.N line",

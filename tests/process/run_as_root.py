@@ -88,6 +88,17 @@ class RunAsRoot(cases.ServerCase):
         subprocess.run(advice[1].split(), cwd=self.directory, check=True)
         self.paddock("backup", "--keep", "30", "backups", as_user=True)
 
+    def test_a_check_that_may_not_read_myid_names_the_user_who_may(self):
+        data = self.directory / "private"
+        data.mkdir(0o700)
+        (data / "myid").write_text("7\n")
+        config = self.directory / "ensemble.cfg"
+        members = "".join(f"server.{number}=127.0.0.1:{free_port()}:{free_port()}\n" for number in (7, 8, 9))
+        config.write_text(f"dataDir={data}\nclientPort={free_port()}\nadmin.enableServer=false\ninitLimit=10\nsyncLimit=5\n{members}")
+        config.chmod(0o644)
+        self.assertIn("run this as the server's user", self.execute(self.paddockd, "--check", config, code=2, as_user=True))
+        self.assertIn("server 7 of 3", self.execute(self.paddockd, "--check", config))
+
     def test_a_backup_changes_nothing_through_a_link(self):
         self.start()
         outside = self.directory / "outside"
