@@ -8,6 +8,8 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 # Users link the installed client into shared libraries. All targets get the same flags, because they share precompiled headers.
 add_compile_options(-fPIC -fno-semantic-interposition)
 set(CMAKE_EXE_LINKER_FLAGS "${CMAKE_EXE_LINKER_FLAGS} -pie")
+# The packages of debug symbols need a build id, and not every compiler asks the linker for one.
+add_link_options(-Wl,--build-id)
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "" FORCE)
