@@ -18,8 +18,8 @@ ExitCode find_point_before_deletion(Shell& shell, const std::string& root, PastP
 // Warns if the deletion of `root`'s subtree had already begun at `zxid`.
 void warn_if_within_deletion(Shell& shell, const std::string& root, int64_t zxid);
 
-// Prints the command that undoes the newest deletion in `changes`, if that node is still absent. `changes` are
-// those of `root` or its subtree, newest first.
+// Prints the command that undoes the newest deletion in `changes`, if that node is still absent. `changes`
+// are those of `root` or its subtree, newest first.
 void suggest_undelete(Shell& shell, const std::string& root, const std::vector<NodeChange>& changes);
 
 }  // namespace paddock::client::shell
