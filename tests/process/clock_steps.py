@@ -8,8 +8,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.http import ask
-from harness.servers import free_port, preload_environment
+from harness.servers import preload_environment
+from harness.wire import four_letter
 
 HOUR_MS = 3_600_000
 
@@ -19,12 +19,11 @@ class ClockSteps(cases.ServerCase):
         # The server reads a time that is an hour ahead of the kernel's, as if every wait had begun just before a step.
         clock = self.directory / "clock"
         clock.write_bytes(struct.pack("q", HOUR_MS))
-        port = free_port()
-        self.make_server({"admin.enableServer": "true", "admin.serverAddress": "127.0.0.1", "admin.serverPort": port},
-                         environment={**preload_environment(cases.options.shim), "PADDOCK_CLOCK_FILE": str(clock)}).start()
+        server = self.make_server(environment={**preload_environment(cases.options.shim), "PADDOCK_CLOCK_FILE": str(clock)}).start()
 
         def free_bytes():
-            return re.search(r"\npaddock_disk_free_bytes\S* (\S+)", ask(port, "/metrics").text)[1]
+            # Unlike the metrics, this report has the monitor's last measurement.
+            return re.search(r"\nDisk free: (\d+)", four_letter(server.address, "srvr more"))[1]
 
         for number in range(3):
             before = free_bytes()
