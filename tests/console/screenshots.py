@@ -43,6 +43,8 @@ def take_screenshots(programs: Path, profile: Path, output: Path) -> None:
                 time.sleep(20)  # lets the limit delay some requests
             resize(1600)
             show(view, texts)
+            if view == "health":  # the other servers' rates need a second poll
+                WebDriverWait(browser, 120).until(lambda _: "\N{EN DASH}" not in browser.execute_script("return document.body.innerText"))
             # The explorer is as high as the window, so the window gets the image's height.
             resize(browser.execute_script(BOTTOM, last))
             (output / name).write_bytes(base64.b64decode(browser.execute_cdp_cmd("Page.captureScreenshot", {})["data"]))
