@@ -139,6 +139,7 @@ async function configure() {
   for (await visible(); attempt === lastAttempt; await visible()) {
     try {
       applySetup(await fetchJson('console/setup', {signal: readSignal(SETUP_TIMEOUT_MS)}));
+      await visible();
       return applyCommands(await known());
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
