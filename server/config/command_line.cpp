@@ -94,8 +94,8 @@ Status read_myid(Config& config, const CommandLine& command_line) {
     text = std::to_string(*id);
   }
   if (!text && text.fault().error_number == EACCES) {
-    return make_fault("{}; run this as the server's user, who must be allowed to read that file",
-                      text.fault().message);
+    return reword_fault(text.fault(), "{}; run this as the server's user, who must be allowed to read that file",
+                        text.fault().message);
   }
   if (!text) {
     return make_fault("{}; in an ensemble this file must contain the N of this server's own server.N line",
@@ -151,7 +151,7 @@ Status take_client_addresses(Config& config, const std::string& file) {
 Fault with_remarks(const Fault& fault, const Config& config) {
   std::string text = fault.message;
   for (const std::string& remark : config.remarks) text += "\n  " + remark;
-  return Fault{std::move(text)};
+  return reword_fault(fault, "{}", text);
 }
 
 Result<Config> load_file(const std::string& path, const std::vector<Define>& defines,

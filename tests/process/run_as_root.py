@@ -96,7 +96,7 @@ class RunAsRoot(cases.ServerCase):
         members = "".join(f"server.{number}=127.0.0.1:{free_port()}:{free_port()}\n" for number in (7, 8, 9))
         config.write_text(f"dataDir={data}\nclientPort={free_port()}\nadmin.enableServer=false\ninitLimit=10\nsyncLimit=5\n{members}")
         config.chmod(0o644)
-        self.assertIn("run this as the server's user", self.execute(self.paddockd, "--check", config, code=2, as_user=True))
+        self.assertRegex(self.execute(self.paddockd, "--check", config, code=2, as_user=True), "run this as the server's user.*\nnot checked: ")
         self.assertIn("server 7 of 3", self.execute(self.paddockd, "--check", config))
 
     def test_a_backup_changes_nothing_through_a_link(self):

@@ -238,8 +238,10 @@ class Quarantine(StartCase):
         create(server, "/kept")
         server.terminate()
         refused = self.run_program("paddock", "restore", "--from", self.directory, "--data-dir", data, "--log-dir", log, code=1)
-        moved = self.run_printed(refused, "Move that data away with `")
+        moved = self.run_printed(refused, "move the data away with `")
         self.assertFalse((log / "paddock").exists())
+        mistyped = self.run_program("paddock", "histories", "back", data, "typo", "--log-dir", log, code=1)
+        self.assertIn("paddock-1", self.run_printed(mistyped, "To list the names: "))
         self.run_printed(moved, "To undo this: ")
         self.assertTrue(exists(server.start(), "/kept"))
 
@@ -247,7 +249,7 @@ class Quarantine(StartCase):
         for lost, left in ((log, data), (data, log)):
             (lost / "paddock").rename(self.directory / "lost")
             refused = self.run_program("paddock", "restore", "--from", self.directory, "--data-dir", data, "--log-dir", log, code=1)
-            moved = self.run_printed(refused, "Move that data away with `")
+            moved = self.run_printed(refused, "move the data away with `")
             self.assertFalse((left / "paddock").exists())
             self.run_printed(moved, "To undo this: ")
             (self.directory / "lost").rename(lost / "paddock")

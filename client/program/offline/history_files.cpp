@@ -65,7 +65,7 @@ Status expect_own_log(const DataDirs& dirs, const StoreDirectories& store) {
 // Locks the store of that name, which must exist and have its log. A log alone is a store too.
 Result<store::StoreLocks> lock_complete(const DataDirs& dirs, const std::string& name = {}) {
   const StoreDirectories store = store_aside(dirs, name);
-  if (!path_exists(store.data) && !path_exists(store.log))
+  if (!has_store(dirs, name))
     return make_fault("{}: there is no {}history", store.data, name.empty() ? "" : "such ");
   auto locks = lock_stopped(dirs, name);
   const Status is_paired = locks ? expect_own_log(dirs, store) : ok_status();
@@ -120,6 +120,11 @@ StoreDirectories store_aside(const DataDirs& dirs, const std::string& name) {
     if (!name.empty() && path_exists(place.store(name).data)) return place.store(name);
   }
   return dirs.store(name);
+}
+
+bool has_store(const DataDirs& dirs, const std::string& name) {
+  const StoreDirectories store = store_aside(dirs, name);
+  return path_exists(store.data) || path_exists(store.log);
 }
 
 Result<std::string> put_aside(const DataDirs& dirs, std::string name) {

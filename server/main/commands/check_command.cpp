@@ -4,6 +4,7 @@
 #include <sys/vfs.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 
 #include "server/admin/service/audit_log.h"
@@ -135,7 +136,10 @@ CheckOutcome check_configuration(const config::CommandLine& command_line) {
   CheckOutcome outcome;
   outcome.text = omitted_features();
   const auto refused = [&](const Fault& fault) {
-    outcome.text += fmt::format("{}\ninvalid configuration: no server would start with it\n", fault.message);
+    outcome.text += fmt::format("{}\n{}\n", fault.message,
+                                fault.error_number == EACCES
+                                    ? "not checked: no server would start as this user"
+                                    : "invalid configuration: no server would start with it");
     return outcome;
   };
   const auto config = config::load_config(command_line);
