@@ -262,7 +262,7 @@ class OfflineRestore(RecoveryCase):
         (self.data() / "notes").unlink()
         self.restore()
         before = files_in(self.data())
-        self.assertRegex(self.restore(code=1), "restore into that ensemble .* Otherwise, .*histories aside")
+        self.assertRegex(self.restore(code=1), "would form a separate cluster.* Otherwise, .*histories aside")
         self.assertTrue(files_in(self.data()) == before)
         self.paddock("histories", "aside", "--yes", self.data())
         self.restore()

@@ -62,9 +62,9 @@ Status expect_vacant(Env& env, const DataDirs& dirs, const std::string& root, bo
   const bool is_log_lost =
       !dirs.log_dir.empty() && log.ok() && !log->has_log() && (!log->exists || !dirs.has_log_dir());
   return make_fault(
-      "{} is not empty: it holds a server's data. If other servers of its ensemble still run, restore into that "
-      "ensemble (docs/restore.md#restore-the-whole-ensemble), because an offline restore creates a separate "
-      "cluster. Otherwise, move the data away with `paddock histories aside {}`",
+      "{} is not empty: it holds a server's data. New data here would form a separate cluster. To keep the "
+      "present ensemble, choose a procedure in docs/restore.md. Otherwise, move the data away with "
+      "`paddock histories aside {}`",
       root, dirs.arguments({}, is_log_lost));
 }
 
