@@ -136,10 +136,10 @@ CheckOutcome check_configuration(const config::CommandLine& command_line) {
   CheckOutcome outcome;
   outcome.text = omitted_features();
   const auto refused = [&](const Fault& fault) {
-    outcome.text += fmt::format("{}\n{}\n", fault.message,
-                                fault.error_number == EACCES
-                                    ? "not checked: no server would start as this user"
-                                    : "invalid configuration: no server would start with it");
+    outcome.text +=
+        fmt::format("{}\n{}\n", fault.message,
+                    fault.error_number == EACCES ? "not checked: no server would start as this user"
+                                                 : "invalid configuration: no server would start with it");
     return outcome;
   };
   const auto config = config::load_config(command_line);
