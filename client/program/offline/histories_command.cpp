@@ -150,11 +150,8 @@ ExitCode back(Shell& shell, const Arguments& arguments) {
   std::optional<DamagedData> damaged;
   if (std::ranges::count(names_aside(place), name) == 0 && std::ranges::count(names_damaged(place), name) > 0)
     damaged = examine_damaged(place, name);
-  if (!damaged && !has_store(place, name)) {
-    return shell.fail(ExitCode::refused,
-                      fmt::format("{} has no quarantined data named '{}'. To list the names: paddock histories show {}",
-                                  place.data_dir, name, place.arguments()));
-  }
+  if (const Status found = damaged ? ok_status() : expect_store(place, name); !found.ok())
+    return shell.fail(ExitCode::refused, found.fault().message);
   const HeldHistory held =
       damaged ? damaged->held
               : read_held_history(store_aside(place, name));

@@ -64,9 +64,8 @@ Status expect_own_log(const DataDirs& dirs, const StoreDirectories& store) {
 
 // Locks the store of that name, which must exist and have its log. A log alone is a store too.
 Result<store::StoreLocks> lock_complete(const DataDirs& dirs, const std::string& name = {}) {
+  if (const Status found = expect_store(dirs, name); !found) return found.fault();
   const StoreDirectories store = store_aside(dirs, name);
-  if (!has_store(dirs, name))
-    return make_fault("{}: there is no {}history", store.data, name.empty() ? "" : "such ");
   auto locks = lock_stopped(dirs, name);
   const Status is_paired = locks ? expect_own_log(dirs, store) : ok_status();
   return is_paired ? std::move(locks) : is_paired.fault();
@@ -122,9 +121,12 @@ StoreDirectories store_aside(const DataDirs& dirs, const std::string& name) {
   return dirs.store(name);
 }
 
-bool has_store(const DataDirs& dirs, const std::string& name) {
+Status expect_store(const DataDirs& dirs, const std::string& name) {
   const StoreDirectories store = store_aside(dirs, name);
-  return path_exists(store.data) || path_exists(store.log);
+  if (path_exists(store.data) || path_exists(store.log)) return ok_status();
+  if (name.empty()) return make_fault("{}: there is no history", store.data);
+  return make_fault("{} has no quarantined data named '{}'. To list the names: paddock histories show {}",
+                    dirs.data_dir, name, dirs.arguments());
 }
 
 Result<std::string> put_aside(const DataDirs& dirs, std::string name) {

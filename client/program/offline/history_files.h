@@ -22,8 +22,8 @@ Status expect_stopped(const store::DataDirs& dirs);
 std::vector<std::string> names_aside(const store::DataDirs& dirs);
 // The store of that name, or the place for it. An empty name stands for the server's own.
 store::StoreDirectories store_aside(const store::DataDirs& dirs, const std::string& name);
-// Whether the data or the log of that store exists, or cannot be examined.
-bool has_store(const store::DataDirs& dirs, const std::string& name);
+// Fails if neither the data nor the log of that store exists.
+Status expect_store(const store::DataDirs& dirs, const std::string& name);
 // The server then starts without data. An empty `name` is the first free number. Returns the name.
 Result<std::string> put_aside(const store::DataDirs& dirs, std::string name);
 // Sets the current store aside, and returns its name, or "" if there was none. If a standalone server's data
