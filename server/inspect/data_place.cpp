@@ -80,11 +80,12 @@ Result<Home> home_of(store::Env& env, const std::string& place) {
   const std::string paddock = dirs.store().data;
   const std::string java = dirs.java().data;
   const bool has_paddock = is_directory(paddock);
-  if (has_paddock && is_java_directory(names_in(env, java))) {
+  const bool has_java = is_java_directory(names_in(env, java));
+  if (has_paddock && has_java) {
     return make_fault("{} holds data of both Paddock and ZooKeeper; specify {} or {}", place, paddock, java);
   }
   if (has_paddock) return Home{Home::Kind::paddock, paddock};
-  if (is_directory(java)) return Home{Home::Kind::java, java};
+  if (has_java) return Home{Home::Kind::java, java};
   const auto names = names_in(env, place);
   if (store::Listing{true, names}.has_data()) return Home{Home::Kind::paddock, place};
   if (is_java_directory(names)) return Home{Home::Kind::java, place};

@@ -227,6 +227,8 @@ TEST_CASE("a snapshot with a broken byte anywhere is refused, never shown") {
 TEST_CASE("a place that holds no state says what it holds") {
   const TemporaryDirectory directory;
   const std::string& root = directory.path();
+  std::filesystem::create_directory(root + "/version-2");
+  CHECK(fault_of(root) == root + " holds no data of Paddock or ZooKeeper");
   write_file(root + "/log.1", "ZKLG");
   CHECK(fault_of(root + "/log.1") == root + "/log.1 is a log, not a snapshot; use 'log' to show it");
   CHECK(fault_of(root) == root + " holds no snapshot; specify the server's dataDir");
