@@ -20,6 +20,8 @@ OUTPUT = re.compile(r"(\d+): (.*\n?)")
 RESULT = re.compile(r" *(?:\d+/\d+ +)?Test +#(\d+): (\S+) \.+ *(.*?)(?: *([0-9.]+) sec)?$")
 NOISE = re.compile(r"$|test \d+$|UpdateCTestConfiguration|(Done c|C)onstructing a list|Updating test list|Added \d+ tests|Checking test dep")
 CTEST_SUMMARY = re.compile(r"The following tests passed:|\d+% tests passed")  # it counts skipped tests as passed
+# Catch2 prints one for each case. They locate a hang or a crash, but bury a failed assertion, which names its own case.
+CASE_DURATION = re.compile(r"^\d+\.\d{3} s: .*\n", re.MULTILINE)
 
 # The name of the exception begins the line after the indented ones.
 EXCEPTION = re.compile(r"^Traceback \(most recent call last\):\n(?:[ \t].*\n|\n)*([\w.]+)", re.MULTILINE)
@@ -97,7 +99,7 @@ class Ctest:
                 self.results.add(name, result)
                 if result.has_failed:
                     failed[name] = output
-                    shown += output
+                    shown += CASE_DURATION.sub("", output) if result.status == "Failed" else output
             print(line if shows_all else shown, end="", flush=True)
         return failed
 

@@ -117,6 +117,14 @@ class Verdicts(SuiteCase):
         self.assertIn("the cause", self.output.getvalue())
         self.assertNotIn("chatter", self.output.getvalue())
 
+    def test_durations_of_cases_are_shown_for_a_crash_but_not_for_a_failed_assertion(self):
+        self.add("asserts", "printf '0.112 s: %s\\n' earlier; printf 'the %s\\n' assertion; exit 1")
+        self.add("aborts", "printf '0.112 s: %s\\n' last; ulimit -c 0; kill -ABRT $$")
+        self.assert_counts(self.run_suite(), "0 passed, 2 failed")
+        self.assertIn("the assertion", self.output.getvalue())
+        self.assertNotIn("s: earlier", self.output.getvalue())
+        self.assertIn("s: last", self.output.getvalue())
+
     def test_a_run_without_tests_fails(self):
         self.write("CTestTestfile.cmake")
         self.assert_counts(self.run_suite(), "0 passed, 1 failed")
