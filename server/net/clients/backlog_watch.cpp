@@ -26,7 +26,7 @@ size_t room_below(size_t limit, size_t used) {
 }
 
 size_t read_ahead_bytes_of(const Connection& connection) {
-  return connection.awaits_frame_budget() ? 0 : connection.input_bytes();
+  return connection.awaits_frame_budget() ? 0 : connection.input_bytes() + connection.reserved_input_bytes();
 }
 
 }  // namespace
@@ -69,8 +69,10 @@ void BacklogWatch::poll(const Connections& parked) {
 
 size_t BacklogWatch::room_for(const Connection& connection, size_t total) const {
   if (connection.awaits_frame_budget()) return 0;
+  // A reservation limits only the other connections. Its owner needs that room to read what was fetched.
+  const size_t used = total - std::min(total, connection.reserved_input_bytes());
   const auto room = [&](size_t own_limit, size_t common_limit) {
-    return std::min(room_below(own_limit, connection.input_bytes()), room_below(common_limit, total));
+    return std::min(room_below(own_limit, connection.input_bytes()), room_below(common_limit, used));
   };
   if (connection.awaits_round() && !handler_.is_rate_limited(connection.id()))
     return room(kReadAheadForTurn, max_bytes_);

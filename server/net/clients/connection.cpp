@@ -208,7 +208,7 @@ size_t Connection::input_bytes() const {
   const std::string_view input = begun_ ? begun_->pending() : std::string_view();
   const int32_t length = input.size() < 4 ? 0 : jute::load_int(input.data());
   const bool is_valid = length >= 0 && length <= frame_limit_of(owner_.options()).widest();
-  return std::max(input.size(), is_valid ? static_cast<size_t>(length) : 0) + relay_.extra_window();
+  return std::max(input.size(), is_valid ? static_cast<size_t>(length) : 0);
 }
 
 int32_t Connection::take_backlog_pings() {

@@ -169,8 +169,10 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   // Call it when the client has taken no output for a while. If the client sends meanwhile, it may be unable to
   // read until that is done, and only the OutputBudget limits its responses from now on.
   void detect_blocked_sender();
-  // The memory of the input that is read and not delivered, or about to be read ahead.
+  // The memory of the input that is read and not delivered.
   size_t input_bytes() const;
+  // The input that an I/O thread has been allowed to fetch for the next read_ahead().
+  size_t reserved_input_bytes() const { return relay_.extra_window(); }
   bool is_parked() const { return parked_ && has_session(); }
   std::chrono::steady_clock::time_point parked_at() const { return parked_at_; }
   bool awaits_frame_budget() const { return claim_.is_waiting(); }

@@ -18,7 +18,8 @@ struct RateLimitedServer : ServerFixture {
   }
   void on_unread_input(ConnectionId connection, bool is_unread) override { unread[connection] = is_unread; }
   bool is_rate_limited(ConnectionId connection) override { return throttled(connection); }
-  void on_backlog(ConnectionId, bool heard, bool remains) override {
+  void on_backlog(ConnectionId connection, bool heard, bool remains) override {
+    reported.insert(connection);
     reports.emplace_back(!remains ? "ended" : heard ? "heard" : "silent");
   }
   void on_backlog_pings(ConnectionId, int32_t count) override { pings += count; }
@@ -48,6 +49,7 @@ struct RateLimitedServer : ServerFixture {
   }
 
   std::vector<std::string> reports;
+  std::set<ConnectionId> reported;
   std::map<ConnectionId, bool> unread;
   int32_t pings = 0;
 };
@@ -119,6 +121,11 @@ TEST_CASE("a large backlog leaves room to read a small one ahead") {
   auto small = fixture.connect_with_session();
   fixture.overflow(large, ConnectionId{1});
   fixture.throttled_connections.insert(ConnectionId{2});
+  // If the connection waits already, the read-ahead finds an I/O thread's window full, and widens it.
+  if (GENERATE(false, true)) {
+    fixture.write(small, framed("first"));
+    fixture.await([&] { return fixture.reported.contains(ConnectionId{2}); });
+  }
   for (int i = 0; i < 9; ++i) fixture.write(small, framed(std::string(10'000, 'x')));
   fixture.write(small, framed(std::string("\xff\xff\xff\xfe\0\0\0\x0b", 8)));
   fixture.await([&] { return fixture.pings == 1 && !fixture.unread[ConnectionId{2}]; });
