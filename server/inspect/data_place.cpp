@@ -80,14 +80,17 @@ Result<Home> home_of(store::Env& env, const std::string& place) {
   const std::string paddock = dirs.store().data;
   const std::string java = dirs.java().data;
   const bool has_paddock = is_directory(paddock);
-  const bool has_java = is_java_directory(names_in(env, java));
-  if (has_paddock && has_java) {
+  if (has_paddock && is_java_directory(names_in(env, java))) {
     return make_fault("{} holds data of both Paddock and ZooKeeper; specify {} or {}", place, paddock, java);
   }
   if (has_paddock) return Home{Home::Kind::paddock, paddock};
-  if (has_java) return Home{Home::Kind::java, java};
-  const auto names = names_in(env, place);
-  if (store::Listing{true, names}.has_data()) return Home{Home::Kind::paddock, place};
+  const auto java_listing = store::list_directory(env, java);
+  if (!java_listing.ok()) return java_listing.fault();
+  if (is_java_directory(java_listing->names)) return Home{Home::Kind::java, java};
+  const auto listing = store::list_directory(env, place);
+  if (!listing.ok()) return listing.fault();
+  const auto& names = listing->names;
+  if (listing->has_data()) return Home{Home::Kind::paddock, place};
   if (is_java_directory(names)) return Home{Home::Kind::java, place};
   if (std::ranges::any_of(names, [](const std::string& name) { return store::segment_index(name).has_value(); })) {
     return Home{Home::Kind::wal, place};

@@ -9,6 +9,7 @@
 #include "server/store/directory/base.h"
 #include "server/store/log/wal.h"
 #include "server/store/log/wal_segment.h"
+#include "tests/support/disks/faulty_env.h"
 #include "tests/support/files/temporary_directory.h"
 #include "tests/support/records/samples.h"
 
@@ -300,6 +301,21 @@ TEST_CASE("of several logs that of the base counts, and without a BASE there is 
   fs::remove(paddock + "/BASE");
   fs::create_directories(paddock + "/checkpoint");
   CHECK(walk(directory.path()).report.last == Zxid{8});
+}
+
+TEST_CASE("a directory that cannot be listed is not reported as empty") {
+  struct Denying : store::FaultyEnv {
+    Result<std::vector<std::string>> list(const std::string& directory) override {
+      if (directory == denied) return store::system_fault(EACCES, "list", directory);
+      return FaultyEnv::list(directory);
+    }
+    std::string denied;
+  } env;
+  const TemporaryDirectory directory;
+  env.denied = directory.path() + GENERATE("", "/version-2");
+  const auto log = find_log(env, directory.path());
+  REQUIRE_FALSE(log.ok());
+  CHECK(log.fault().error_number == EACCES);
 }
 
 TEST_CASE("what is no log is said to be none") {
