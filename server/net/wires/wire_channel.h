@@ -7,7 +7,7 @@
 //    events keep their order.
 // 2. The ends share nothing but the two mailboxes and immutable values, and neither ever waits for the other.
 // 3. Memory is bounded by credit. The worker reads at most kInputWindow more than the listener has consumed,
-//    and unsent() counts queued output except for less than kUnreportedOutput.
+//    plus what widen_window() allows. unsent() counts queued output except for less than kUnreportedOutput.
 // 4. Output is not written after its `valid_ms`: the worker closes the connection instead. A response that a
 //    stalled thread has held back could make a client trust a session that has expired meanwhile.
 // 5. Only the worker closes the socket. A message for a closed wire is dropped, and never reaches the
