@@ -105,7 +105,9 @@ void StateMachine::set_config_node(WallTime now) {
   const std::string text = membership_.to_text();
   if (options_.engine.reconfig_enabled) {
     const std::string known = state_->config_text();
-    if (known == text || zab::version_in(known) > membership_.version) return;
+    // An Apache leader may write the lines in another order, and all replicas must keep its text.
+    const auto stored = zab::parse_membership(known);
+    if ((stored && stored->to_text() == text) || zab::version_in(known) > membership_.version) return;
     // The next start would take the foreign configurations in the log for successors of this one.
     if (engine_.status().configs().ignored_version() > membership_.version) return;
   }

@@ -167,4 +167,19 @@ TEST_CASE("the configuration's node is the local one again when a state has come
   CHECK(config() == before);
 }
 
+TEST_CASE("the configuration's node keeps the order of lines that the leader wrote") {
+  ReplicaOptions options = options_of_three();
+  options.engine.reconfig_enabled = true;
+  const Now now{Instant{}.plus_ms(1'000'000), WallTime{1'700'000'000'000}};
+  Core replica{options, std::make_unique<znode::State>(znode::Options{}), {}, Random(1), now};
+  const std::string written =
+      "server.4=host:2894:3894:participant\nserver.1=host:2888:3888:participant\nversion=200000001";
+  const txn::TxnHeader header{1, 1, Zxid::of(2, 1).value, 0, static_cast<int32_t>(client::OpCode::reconfig)};
+  std::string txn = jute::encoded(header) + jute::encoded(txn::SetDataTxn{znode::kConfigNode, std::string_view(written), -1});
+  zookeeper::Service clients{{}, replica.sessions, Random(1), now};
+  replica.process(zab::Committed{Zxid::of(2, 1), Bytes(std::move(txn))}, now);
+  replica.machine.set_membership(zab::parse_membership(written).value(), now.wall);
+  CHECK(replica.machine.state().config_text() == written);
+}
+
 }  // namespace paddock::replica
