@@ -310,6 +310,8 @@ void open_store(Run& run) {
       run.io.stop();
     });
   }
+  if (!store && origin.has_etcd_flags && store::lacks_other_voters(store.fault()))
+    refuse(kBadDataDirectory, missing_peer_port(settings), audit);
   if (!store) refuse(kBadDataDirectory, store.fault(), audit);
   if (!awaits_disk) origin.directories.locate_created();
   if (origin.config.flag("paddock.etcd.memberChanges")) {

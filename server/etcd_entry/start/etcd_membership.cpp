@@ -231,14 +231,20 @@ Status record_membership(const etcd_entry::Flags& flags, const etcd_entry::Entry
                                        : remove_durably(entry.forced());
 }
 
+Fault missing_peer_port(const Settings& settings) {
+  return make_fault(
+      "the cluster in {} has other members, so this member cannot run without its peer port. Correct the "
+      "cause that the warning etcd_flag names",
+      settings.store.data_dir);
+}
+
 Status expect_no_later_members(const Settings& settings, const znode::State& state,
                                const store::Recovered& recovered) {
   if (settings.quorum) return ok_status();
   const auto has_others = [](const zab::Membership& each) { return each.members.size() > 1; };
   if (std::ranges::none_of(later_memberships(settings.membership.version, state, recovered), has_others))
     return ok_status();
-  return make_fault("the cluster in {} has other members, so this member cannot run without its peer port",
-                    settings.store.data_dir);
+  return missing_peer_port(settings);
 }
 
 }  // namespace paddock

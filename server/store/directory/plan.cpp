@@ -70,11 +70,13 @@ class StartPlanner {
   }
 
   StartPlan refuse_member_alone() const {
-    return refuse(make_fault(
+    Fault reason = make_fault(
         "{} belongs to an ensemble with other voters (server.{}), but the configuration lists none. Alone, "
         "this server could lack writes, and serve beside that ensemble. Restore the server.N lines. To "
         "continue alone, stop the other servers for good, and run `paddock histories continue {}`",
-        store_.data, fmt::join(survey_.other_voters, ", server."), survey_.absolute_dirs.arguments()));
+        store_.data, fmt::join(survey_.other_voters, ", server."), survey_.absolute_dirs.arguments());
+    reason.error_number = ENOLINK;
+    return refuse(std::move(reason));
   }
 
   Status check_directories() const {

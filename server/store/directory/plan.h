@@ -83,6 +83,11 @@ inline bool is_missing_disk(const Fault& fault) {
   return fault.kind == FaultKind::other && fault.error_number == ENOMEDIUM;
 }
 
+// The refusal of a member's data in a standalone server.
+inline bool lacks_other_voters(const Fault& fault) {
+  return fault.kind == FaultKind::other && fault.error_number == ENOLINK;
+}
+
 // The fault for an incomplete store that nevertheless holds `what`.
 Fault lost_format(const StoreDirectories& store, std::string_view what);
 
