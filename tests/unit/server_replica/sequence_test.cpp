@@ -8,6 +8,7 @@
 #include "fake_disk.h"
 #include "protocol/client/freshness.h"
 #include "protocol/jute/codec.h"
+#include "protocol/membership/membership_lines.h"
 #include "protocol/txn/txn.h"
 
 namespace paddock::replica {
