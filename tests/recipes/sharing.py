@@ -96,18 +96,22 @@ class Leases(recipes.Case):
 
     def test_lost_replies_do_no_harm(self):
         client = self.kazoo()
-        agent, proxy = self.proxied_agent()
-        # Of a renewal: the guard's creation, the line, the guard, the lease, its change, the guard's end.
-        for skip in range(6):
-            if skip % 2 == 0 and client.exists("/lease"):
-                client.delete("/lease", recursive=True)
-            agent.catch_up()
-            lost = proxy.lose_next_reply(skip)
-            term = self.agent_lease(agent, "agent")
-            self.assertTrue(lost.is_set())
-            self.assertEqual(term[0], "ours")
-            self.assertEqual(int(term[2]), client.exists("/lease/lease_holder").mzxid)
-            self.assertEqual(self.children("/lease"), ["lease_holder"])
+        for is_renewal in (False, True):
+            agent, proxy = self.proxied_agent()
+            # Pipelined replies may arrive together, so their number varies. Each is lost once, until none is left.
+            for skip in range(30):
+                if not is_renewal and client.exists("/lease"):
+                    client.delete("/lease", recursive=True)
+                agent.catch_up()
+                lost = proxy.lose_next_reply(skip)
+                term = self.agent_lease(agent, "agent")
+                self.assertEqual(term[0], "ours")
+                self.assertEqual(int(term[2]), client.exists("/lease/lease_holder").mzxid)
+                self.assertEqual(self.children("/lease"), ["lease_holder"])
+                if not lost.is_set():
+                    break
+            # The round trips of the guard, the lease, its change and the guard's end.
+            self.assertIn(skip, range(4, 29))
 
     def test_each_holder_has_one_of_so_many(self):
         client, agent = self.kazoo(), self.agent()
