@@ -195,6 +195,8 @@ class Barriers(Case):
         self.connect().barrier("/b", 2, LIMIT)
         waiter.result(LIMIT)
 
+
+class WithTestServer(Case):
     def test_a_party_that_expires_after_its_round_has_opened_does_not_count_for_the_next(self) -> None:
         server = self.enterContext(paddock.testing.Server(cases.options.server))
         slow, zk = self.connect(server.address("slow")), self.connect(server.address())

@@ -294,7 +294,8 @@ class OwnNodes(Case):
         self.assert_cost(link, lambda _: zk.join("/g", "a").close(), 2, 3)
         with curator.join("/g", "b"):
             self.assert_cost(link, lambda _: curator.join("/g", "a").close(), 3, 5)
-        self.assert_cost(link, lambda _: zk.keep_node("/kept").close(), 4, 7)
+        # On Apache ZooKeeper, an empty transaction follows the sync.
+        self.assert_cost(link, lambda _: zk.keep_node("/kept").close(), 4, 8 if self.is_apache else 7)
         with zk.keep_node("/kept") as kept, zk.register_instance("web", "a", 80) as instance:
             self.assert_cost(link, lambda number: kept.set(b"%d" % number), 2, 3)
             self.assert_cost(link, lambda number: instance.set_healthy(number % 2 == 1), 2, 3)

@@ -368,11 +368,14 @@ class Ensemble(ShellCase):
         for member in members:
             member.wait_ready()
 
+    def default_notes(self):
+        return [] if self.is_apache else ["no session secret"]
+
     def test_a_server_with_two_names_is_one(self):
         port = free_port()
         self.start_members(["127.0.0.1"], port, f";127.0.0.1:{port}")
         [row] = self.documents("-s", f"localhost:{port}", "health")
-        self.assertEqual((row["mode"], row["notes"]), ("leader", ["no session secret"]))
+        self.assertEqual((row["mode"], row["notes"]), ("leader", self.default_notes()))
 
     def test_servers_without_a_port_of_clients_are_asked_at_the_usual_one(self):
         port = free_port()
@@ -382,7 +385,7 @@ class Ensemble(ShellCase):
 
     def test_health_marks_who_does_not_answer(self):
         [row] = self.documents("health")
-        self.assertEqual((row["server"], row["mode"], row["notes"]), (self.address, "standalone", ["no session secret"]))
+        self.assertEqual((row["server"], row["mode"], row["notes"]), (self.address, "standalone", self.default_notes()))
         dead = "127.0.0.1:%d" % free_port()
         code, out, _ = self.run_shell("-s", f"{self.address},{dead}", "health")
         self.assertEqual(code, 1)
