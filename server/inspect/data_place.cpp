@@ -31,9 +31,10 @@ bool is_directory(const std::string& path) {
   return fs::is_directory(path, ignored);
 }
 
+// A path that cannot be examined counts, so that opening it reports the cause.
 bool is_there(const std::string& path) {
-  std::error_code ignored;
-  return fs::exists(path, ignored);
+  std::error_code error;
+  return fs::exists(path, error) || error;
 }
 
 // "data/" and "data" are one place.
@@ -101,12 +102,14 @@ Result<Home> home_of(store::Env& env, const std::string& place) {
   return make_fault("{} holds no data of Paddock or ZooKeeper", place);
 }
 
-std::vector<std::string> segments_in(store::Env& env, const std::string& directory) {
-  std::vector<std::string> paths;
-  for (const std::string& name : names_in(env, directory)) {
-    if (store::segment_index(name)) paths.push_back(directory + "/" + name);
+Result<LogPlace> with_segments(store::Env& env, LogPlace log, const std::string& directory) {
+  const auto names = env.list(directory);
+  if (!names.ok()) return names.fault();
+  for (const std::string& name : *names) {
+    if (store::segment_index(name)) log.files.push_back(directory + "/" + name);
   }
-  return paths;
+  if (log.files.empty()) return make_fault("{} holds no log segment", directory);
+  return log;
 }
 
 // A dataDir knows which log counts. A dataLogDir does not: there must be no choice.
@@ -140,14 +143,10 @@ Result<LogPlace> log_in(store::Env& env, const Home& home, const std::string& st
       return make_fault("{} is a checkpoint, not a log; use 'snapshot' to show it", home.path);
     case Home::Kind::wal:
       log.directory.clear();
-      log.files = segments_in(env, home.path);
-      return log;
+      return with_segments(env, log, home.path);
     case Home::Kind::paddock: {
       const auto wal = wal_of(env, home.path, state_directory);
-      if (!wal.ok()) return wal.fault();
-      log.files = segments_in(env, *wal);
-      if (log.files.empty()) return make_fault("{} holds no log segment", *wal);
-      return log;
+      return wal.ok() ? with_segments(env, log, *wal) : wal.fault();
     }
     case Home::Kind::java: {
       log.maker = Maker::zookeeper;

@@ -34,7 +34,7 @@ Status force_new_cluster(const etcd_entry::Flags& flags, const store::DataDirs& 
 // start which is interrupted before that repeats the recovery.
 Status record_membership(const etcd_entry::Flags& flags, const etcd_entry::EntryFiles& entry);
 
-// The refusal of a member that would run standalone, which it does only if it cannot open its peer port.
+// The refusal of a member that would run standalone because it cannot open its peer port.
 Fault missing_peer_port(const Settings& settings);
 
 // The files of a member can lag behind its log. Fails if they make it standalone although its cluster has

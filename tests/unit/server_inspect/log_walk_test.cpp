@@ -318,6 +318,15 @@ TEST_CASE("a directory that cannot be listed is not reported as empty") {
   CHECK(log.fault().error_number == EACCES);
 }
 
+TEST_CASE("a path that cannot be examined is not reported as missing") {
+  const TemporaryDirectory directory;
+  const std::string loop = directory.path() + "/loop";
+  std::filesystem::create_symlink(loop, loop);
+  const auto log = find_log(store::posix_env(), loop);
+  REQUIRE_FALSE(log.ok());
+  CHECK(log.fault().error_number == ELOOP);
+}
+
 TEST_CASE("what is no log is said to be none") {
   const TemporaryDirectory directory;
   OverlayEnv env;
