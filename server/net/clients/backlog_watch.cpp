@@ -70,7 +70,7 @@ void BacklogWatch::poll(const Connections& parked) {
 size_t BacklogWatch::room_for(const Connection& connection, size_t total) const {
   if (connection.awaits_frame_budget()) return 0;
   // A reservation limits only the other connections, because reading what was fetched takes no more memory.
-  const size_t used = total - std::min(total, connection.reserved_input_bytes());
+  const size_t used = room_below(total, connection.reserved_input_bytes());
   const auto room = [&](size_t own_limit, size_t common_limit) {
     return std::min(room_below(own_limit, connection.input_bytes()), room_below(common_limit, used));
   };
