@@ -539,7 +539,8 @@ class Running(PodCase):
             "tls": {"tls.crt": self.keys.store("server", "signed").read_text(), "tls.key": self.keys.store("server", "key").read_text(),
                     "ca.crt": self.keys.ca.read_text()},
             "logins": {"digest": "super:" + base64.b64encode(hashlib.sha1(b"super:secret").digest()).decode(), "password": "secret",
-                       "jaas.conf": 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="hidden"; };'}}
+                       "jaas.conf": 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="hidden"; };'},
+            "sessions": {"session-secret": os.urandom(32).hex()}}
 
     def provide_secrets(self, pod):
         """Resolves the Secrets of a pod's spec as the kubelet does, but mounts them in the test's directory."""
@@ -551,7 +552,9 @@ class Running(PodCase):
                 directory = self.directory / volume["name"]
                 directory.mkdir(exist_ok=True)
                 for key, value in self.secrets[volume["secret"]["secretName"]].items():
+                    (directory / key).unlink(missing_ok=True)
                     (directory / key).write_text(value)
+                    (directory / key).chmod(volume["secret"].get("defaultMode", 0o644))
                 replacements[mounts[volume["name"]]] = str(directory)
         for variable in container["env"]:
             source = variable.pop("valueFrom", {})
@@ -573,6 +576,11 @@ class Running(PodCase):
         address, shell = self.cluster.pods[0].address, self.cluster.programs / "paddock"
         self.assertIn("bob", run(shell, "-s", "paddock:2281", "--ca", self.keys.ca, "--cert", self.keys.store("client"), "--sasl", "bob",
                                  "whoami", env={"PADDOCK_PASSWORD": "hidden"}))
+        health = subprocess.run([shell, "-s", "paddock:2281", "--ca", self.keys.ca, "--cert", self.keys.store("client"), "-o", "json", "health"],
+                                stdout=subprocess.PIPE, check=False)  # it warns that the test's certificates expire soon
+        servers = [json.loads(line) for line in health.stdout.splitlines()]
+        self.assertEqual(len(servers), 3)
+        self.assertNotIn("no_session_secret", {finding["what"] for server in servers for finding in server["findings"]})
         gateway = Gateway((address, 2379), context=self.keys.context("client"))
         gateway.put("key", "value")
         self.assertEqual(gateway.get("key"), "value")
