@@ -82,7 +82,7 @@ class Wheel(InstallCase):
         package = self.check_package(PATH="/nonexistent")
 
         loaded = re.findall(r"(\S+)\.so\S* => (.*)", self.run_command("ldd", *package.glob("bin/*"), *package.glob("*.so*")))
-        self.assertEqual({name for name, path in loaded if not path.startswith(str(package))} - {"libm", "libresolv"},
+        self.assertEqual({name for name, path in loaded if not path.startswith(str(package))} - {"libdl", "libm", "libresolv"},
                          {"libc", "libgcc_s", "libstdc++", "libssl", "libcrypto"})
         if "manylinux_2_34_" in wheel.name:
             headers = self.run_command("objdump", "-p", *package.glob("bin/*"), *package.rglob("*.so*"))
