@@ -59,6 +59,7 @@ class OneServer(InstallerCase):
         self.restart("zk1", "start")
         self.shell("cp -r prod damaged; sed -i '$d' damaged/servers/zk1/server.pem")
         self.assertIn("is damaged", self.shell(install("zk1", directory="damaged"), code=1))
+        self.assertIn("is damaged", self.shell(install("zk1", "--keep-going", "damaged")))
         self.assert_certificate_is_from("prod")
 
         output = self.shell(self.init_on_day(2, "prod --renew zk1"), code=1)
@@ -73,7 +74,7 @@ class OneServer(InstallerCase):
         self.assertIn("CN=shop works only later", self.shell(self.init_on_day(2, "prod --revoke shop")))
 
     def test_a_round_waits_for_a_valid_certificate_and_then_replaces_a_newer_one(self):
-        self.apply("prod zk1 --client web")
+        self.apply("prod zk1 --client web,shop")
         self.apply("prod --new-ca")
         self.shell(self.init_on_day(0.9, "prod --renew zk1"))
         before = self.certificate(), self.hosts["zk1"].log().count("event=start ")
@@ -84,7 +85,9 @@ class OneServer(InstallerCase):
         self.assertIn("round 2 needs a valid certificate", self.shell(install("zk1"), code=1))
         self.assertIn("round 2 of --new-ca needs install.sh --restart", self.apply("prod --renew", code=1))
         self.assertIn("installed the revocations", self.apply("prod --revoke web"))
-        self.assertIn("round 2 of --new-ca needs install.sh --restart", self.shell(install("zk1")))
+        for _ in range(2):
+            self.assertIn("round 2 of --new-ca needs install.sh --restart", self.apply("prod --remove shop"))
+        self.assertIn("round 2 of --new-ca needs install.sh --restart", self.shell(install("zk1"), code=1))
         self.assertIn("round 2 of --new-ca still needs install.sh --restart", self.shell(install("zk1", "--verify")))
         self.shell(install("zk1", "--restart"))
         self.assert_certificate_is_from("prod")

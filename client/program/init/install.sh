@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs this directory, which `paddock init` wrote, on a host that has the packages paddockd and paddock.
 #
-#   sh install.sh [--no-start | --restart [--if-needed] | --verify | --remove] [[USER@]HOST]
+#   sh install.sh [--no-start | --keep-going | --restart [--if-needed] | --verify | --remove] [[USER@]HOST]
 #
 # With HOST, it runs there through ssh, and with sudo unless USER is root. Otherwise it runs on this machine.
 # The first run copies the files to /etc/paddock, and keeps those that were there as NAME.~N~. A server without data is
@@ -9,7 +9,8 @@
 # readers. Isolation, a new super password and a round of `paddock init --new-ca` are installed only while the server is stopped.
 # A working certificate is replaced only by a valid one that is newer or of a later round.
 # The exit code is 1 if the host keeps an older certificate or round, or if an invalid line of the revocation list has become
-# a comment. Everything else is installed first. A missing round is only a warning if this directory has revocations.
+# a comment. Everything else is installed first.
+# --keep-going only warns of an older certificate or round, so that a script takes a revocation to the other hosts too.
 # --restart drains and stops the server, installs everything, starts it, and waits until it serves.
 # With --if-needed, a running server restarts only for isolation, a password or a round that it lacks.
 # --verify only checks that the host is ready for this round. A host gets a round only if all others have passed that.
@@ -309,6 +310,8 @@ is_superseded() {
   done
 }
 
+leave_out() { if [ "$option" = --keep-going ]; then warn "$1"; else left_out=$1; fi; } # REASON
+
 install_certificate() {
   if [ -z "$unfit" ]; then
     put 600 server.pem $etc/server.pem
@@ -317,12 +320,9 @@ install_certificate() {
   elif is_superseded; then
     warn "the certificate is not installed, because $unfit"
   else
-    left_out="the certificate is not installed, because $unfit"
+    leave_out "the certificate is not installed, because $unfit"
   fi
 }
-
-# A round can wait for days, and must not keep a script, or its repetition, from taking a revocation to the other hosts.
-leave_out_round() { if [ -e $revoked ]; then warn "$1"; else left_out=$1; fi; } # REASON
 
 # A host on which somebody has set paddock.isolation keeps that value.
 host_isolation() { text_of zoo.cfg | setting '\(zookeeper\.\)\?paddock\.isolation' - | tr '[:upper:]' '[:lower:]'; }
@@ -488,11 +488,11 @@ Add $host from the current copy. If that line does mean this host, use --no-star
 }
 
 option='' if_needed='' named='' unverified='' disabled='' left_out='' changes=''
-case ${1-} in --no-start | --restart | --verify | --remove) option=$1 && shift ;; esac
+case ${1-} in --no-start | --keep-going | --restart | --verify | --remove) option=$1 && shift ;; esac
 case ${1-} in --if-needed) if_needed=$1 && shift ;; esac
 # What the script has found out on the operator's machine.
 case ${1-} in --found) named=$2 unverified=$3 && shift 3 ;; esac
-case $#:${1-} in 0: | 1:[!-]*) ;; *) fail "usage: sh $0 [--no-start | --restart [--if-needed] | --verify | --remove] [[USER@]HOST]" ;; esac
+case $#:${1-} in 0: | 1:[!-]*) ;; *) fail "usage: sh $0 [--no-start | --keep-going | --restart [--if-needed] | --verify | --remove] [[USER@]HOST]" ;; esac
 CDPATH='' cd -- "$(dirname -- "$0")"
 [ -e install.conf ] || fail "install.conf is missing. Copy the whole directory, or run paddock init again"
 host=$(wanted host) rounds=$(wanted ca-rounds) ca=$(wanted ca) password=$(wanted password-time)
@@ -621,13 +621,13 @@ else
   fi
   if [ -n "$obstacle" ]; then
     if [ "$option" = --restart ] || [ "$host_rounds" -ge "$rounds" ]; then fail "$obstacle"; fi
-    leave_out_round "the certificate is not installed, because $obstacle"
+    leave_out "the certificate is not installed, because $obstacle"
   fi
   if is_running && ! needs_restart; then
     confirm_isolation
     report_access
     ! has_changed server.pem || say "installed the certificate"
-    has_round || [ -n "$obstacle" ] || leave_out_round "the certificate is not installed, because round $round of --new-ca needs install.sh --restart"
+    has_round || [ -n "$obstacle" ] || leave_out "the certificate is not installed, because round $round of --new-ca needs install.sh --restart"
     $has_password || say "the new super password needs install.sh --restart"
     ! lacks_isolation || say "isolation needs install.sh --restart"
     # The next command may stop another server.

@@ -306,7 +306,8 @@ class Planner {
     for (const std::string& name : request_.revocations)
       script_.add_note(handover(name) + " Its new certificate works already.");
     script_.add_installs(fmt::format("Lock out the earlier certificates of {}. The servers keep running.",
-                                     fmt::join(request_.revocations, ", ")));
+                                     fmt::join(request_.revocations, ", ")),
+                         install_option());
     plan_.changes_password = plan_.revocations.contains(kAdminName);
     if (plan_.changes_password) {
       script_.add_restarts(
@@ -315,6 +316,11 @@ class Planner {
           "time.");
     }
     return ok_status();
+  }
+
+  // A certificate that one host cannot take must not keep a revocation from the others.
+  std::string_view install_option() const {
+    return request_.revocations.empty() && removed_users_.empty() ? "" : "--keep-going";
   }
 
   // A request may list the present members along with the new ones.
@@ -338,7 +344,7 @@ class Planner {
     if (purposes.empty()) return;
     const std::string purpose = fmt::format("{} The servers keep running.", fmt::join(purposes, " "));
     for (const Server& server : inventory().members()) {
-      if (!needs_install(server.host)) script_.add(purpose, script_.install(server));
+      if (!needs_install(server.host)) script_.add(purpose, script_.install(server, install_option()));
     }
   }
 
@@ -347,7 +353,8 @@ class Planner {
       return server.is_initial && needs_install(server.host);
     };
     for (const Server& server : inventory().members()) {
-      if (is_in_first_start(server)) script_.add("Install and start the servers.", script_.install(server));
+      if (is_in_first_start(server))
+        script_.add("Install and start the servers.", script_.install(server, install_option()));
     }
     if (std::ranges::all_of(inventory().servers, is_in_first_start)) {
       std::string arguments = fmt::format(
@@ -361,7 +368,7 @@ class Planner {
       if (server.is_initial || !needs_install(server.host)) continue;
       plan_.joining.insert(server.host);
       const std::string purpose = fmt::format("Start {}, and add it to the ensemble.", server.host);
-      script_.add(purpose, script_.install(server));
+      script_.add(purpose, script_.install(server, install_option()));
       // It accepts a session only after it has the data. An earlier vote could cost the quorum.
       script_.add(purpose, script_.as_admin(fmt::format("-s {} -t 600 reconfig -add {} --if-needed",
                                                         shell_word(client_address(server)),
