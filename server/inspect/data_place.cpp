@@ -114,7 +114,9 @@ Result<LogPlace> with_segments(store::Env& env, LogPlace log, const std::string&
 
 // A dataDir knows which log counts. A dataLogDir does not: there must be no choice.
 Result<std::string> wal_of(store::Env& env, const std::string& paddock, const std::string& state_directory) {
-  const store::Listing entries{true, names_in(env, paddock)};
+  const auto listing = store::list_directory(env, paddock);
+  if (!listing.ok()) return listing.fault();
+  const store::Listing& entries = *listing;
   const bool is_told = !state_directory.empty() && is_there(store::kBaseFile.in(state_directory));
   const auto base = store::read_base(env, {is_told ? state_directory : paddock, paddock});
   if (!base.ok()) return base.fault();

@@ -312,7 +312,8 @@ TEST_CASE("a directory that cannot be listed is not reported as empty") {
     std::string denied;
   } env;
   const TemporaryDirectory directory;
-  env.denied = directory.path() + GENERATE("", "/version-2");
+  env.denied = directory.path() + GENERATE("", "/version-2", "/paddock");
+  fs::create_directories(env.denied);
   const auto log = find_log(env, directory.path());
   REQUIRE_FALSE(log.ok());
   CHECK(log.fault().error_number == EACCES);
