@@ -35,6 +35,7 @@ struct FlagSpec {
   unsigned traits = 0;
 
   bool is(FlagTrait trait) const { return (traits & trait) != 0; }
+  bool operator==(const FlagSpec&) const = default;
 };
 
 // Every command takes it, also at the prompt, and the shell then stays logged in. A command that lists it

@@ -60,7 +60,7 @@ constexpr std::string_view kEnvironmentHelp =
 
 constexpr std::string_view kReferenceHeader = R"(# Shell reference
 
-This page lists every command and option of `paddock`. `paddock help COMMAND` and `man paddock` show the same text. For an introduction, see
+This page lists every command and option of `paddock`. `paddock help COMMAND` and `man paddock` describe them too. For an introduction, see
 [the guide to the shell](shell.md), which also says [where the manual describes each task](shell.md#find-the-command-for-a-task).
 
 ```text
@@ -186,15 +186,25 @@ std::string markdown_flags(const std::vector<FlagSpec>& flags) {
   return text;
 }
 
-std::string markdown_command(const Command& command, std::string_view heading) {
+// `model`: an earlier command with the same details, whose options are not repeated, or null.
+std::string markdown_command(const Command& command, std::string_view heading, const Command* model = nullptr) {
+  std::vector<FlagSpec> flags = command.flags;
+  std::erase_if(flags, [model](const FlagSpec& flag) {
+    return flag == kDigestFlag || (model != nullptr && std::ranges::contains(model->flags, flag));
+  });
   std::string summary = markdown(command.summary);
   summary.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(summary.front())));
   std::string text = fmt::format("\n{} paddock {}\n\n{}.", heading, command.name, summary);
   if (!command.also.empty()) text += fmt::format(" Its other name is `{}`.", command.also);
   if (command.is_program) text += " It does not run at the prompt or in a script of the shell.";
   text += fmt::format("\n\n```text\npaddock {}\n```\n{}", wrapped_text(usage_text(command), 8),
-                      markdown_flags(command.flags));
-  if (!command.details.empty()) text += fmt::format("\n{}\n", markdown(command.details));
+                      markdown_flags(flags));
+  if (model != nullptr) {
+    text += fmt::format("\n{0} options, behavior and exit codes are those of [`{1}`](#paddock-{1}).\n",
+                        flags.empty() ? "Its" : "Its other", model->name);
+  } else if (!command.details.empty()) {
+    text += fmt::format("\n{}\n", markdown(command.details));
+  }
   if (!command.examples.empty()) {
     text += fmt::format("\nExample{}:\n\n```text\n{}\n```\n", command.examples.size() > 1 ? "s" : "",
                         fmt::join(command.examples, "\n"));
@@ -329,7 +339,9 @@ std::string markdown_reference(const CommandTable& table) {
     commands += fmt::format("\n## {}\n", family.title);
     for (const Command& command : family.commands) {
       links.push_back(fmt::format("[`{}`](#paddock-{})", command.name, to_lower(command.name)));
-      commands += markdown_command(command, "###");
+      const Command& first = *std::ranges::find(family.commands, command.details, &Command::details);
+      const bool repeats = &first != &command && !command.details.empty();
+      commands += markdown_command(command, "###", repeats ? &first : nullptr);
     }
     index += fmt::format("| {} | {} |\n", family.title, fmt::join(links, ", "));
   }

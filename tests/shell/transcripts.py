@@ -152,6 +152,9 @@ class Transcripts(TranscriptCase):
         start, *rest = re.split(r"(?m)^### paddock (.*)", REFERENCE.read_text())
         sections = dict(zip(rest[::2], rest[1::2]))
         self.assertEqual(list(sections), re.findall(r"(?m)^  ([\w-]+)", self.out("help")))
+        [digest] = re.findall(r"(?m)^\| `--digest .*\n", start)
+        for name, section in sections.items():
+            sections[name] += digest + "".join(sections[model] for model in re.findall(r"exit codes are those of \[`(.*?)`", section))
         texts = [(self.out("help", name), section) for name, section in sections.items()] + [(self.out("--help"), start)]
         self.assertEqual([flag for text, section in texts for flag in re.findall(r"(?m)^ {2,4}(-[\w-]+)", text)
                           if not re.search(rf"(?m)^\| `{flag}[`, ]", section)], [])

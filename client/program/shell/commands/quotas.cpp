@@ -242,7 +242,7 @@ Family quota_commands() {
                .name = "setquota",
                .parameters = "PATH",
                .summary = "set a quota on a subtree",
-               .flags = {{"-n", "COUNT", "soft limit of nodes: the server logs a warning above it"},
+               .flags = {{"-n", "COUNT", "soft limit of nodes: logs a warning above it; needs enforceQuota"},
                          {"-b", "BYTES", "soft limit of data bytes"},
                          {"-N", "COUNT", "hard limit of nodes: writes above it fail; needs enforceQuota"},
                          {"-B", "BYTES", "hard limit of data bytes"}},
