@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(visits LANGUAGES CXX)
 
-find_package(paddock 0.1 REQUIRED)
+find_package(paddock 0.9 REQUIRED)
 
 add_executable(visits main.cpp)
 target_link_libraries(visits PRIVATE paddock::recipes)  # paddock::client is enough for one without recipes
