@@ -56,8 +56,7 @@ set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_SECTION libs)
 set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_REPLACES libpaddock-dev)
 set(control "${CMAKE_BINARY_DIR}/debian")
 file(CONFIGURE OUTPUT "${control}/shlibs" CONTENT "libpaddock ${PADDOCK_SOVERSION} libpaddock (>= ${PROJECT_VERSION})\n")
-file(CONFIGURE OUTPUT "${control}/triggers" CONTENT "activate-noawait ldconfig\n")
-set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_CONTROL_EXTRA "${control}/shlibs;${control}/triggers")
+set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_CONTROL_EXTRA "${control}/shlibs")
 set(CPACK_DEBIAN_SHARED_LIBRARY_DESCRIPTION "C++ library for locks, elections and settings on ZooKeeper-compatible servers
 The shared library, <paddock/paddock.h>, <paddock/testing.h>, and files for
 pkg-config and CMake. It needs no Boost.")
