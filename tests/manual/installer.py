@@ -59,7 +59,8 @@ class OneServer(InstallerCase):
         self.restart("zk1", "start")
         self.shell("cp -r prod damaged; sed -i '$d' damaged/servers/zk1/server.pem")
         self.assertIn("is damaged", self.shell(install("zk1", directory="damaged"), code=1))
-        self.assertIn("is damaged", self.shell(install("zk1", "--keep-going", "damaged")))
+        for option in ("--keep-going", "--restart --if-needed --keep-going"):
+            self.assertIn("is damaged", self.shell(install("zk1", option, "damaged")))
         self.assert_certificate_is_from("prod")
 
         output = self.shell(self.init_on_day(2, "prod --renew zk1"), code=1)
@@ -76,6 +77,7 @@ class OneServer(InstallerCase):
     def test_a_round_waits_for_a_valid_certificate_and_then_replaces_a_newer_one(self):
         self.apply("prod zk1 --client web,shop")
         self.apply("prod --new-ca")
+        self.shell("cp -r prod outdated")
         self.shell(self.init_on_day(0.9, "prod --renew zk1"))
         before = self.certificate(), self.hosts["zk1"].log().count("event=start ")
         self.init_on_day(2, "prod --new-ca")
@@ -92,6 +94,8 @@ class OneServer(InstallerCase):
         self.shell(install("zk1", "--restart"))
         self.assert_certificate_is_from("prod")
         self.shell(f"{AS_WEB} ls /")
+        self.assertIn("this host has a later round", self.shell(install("zk1", directory="outdated"), code=1))
+        self.assertIn("installed the revocations", self.apply("outdated --revoke shop"))
 
     def test_a_second_run_changes_nothing_and_a_third_adds_an_application(self):
         words = "prod zk1 --admin carol --reader bob --client web"
@@ -112,6 +116,8 @@ class OneServer(InstallerCase):
         self.shell(self.init_on_day(0.6, "outdated --remove lb"))
         self.assert_certificate_is_from("outdated")
         self.assertIn("this host has a newer one", self.apply("prod --shared-name lb2", code=1))
+        self.apply("prod --client web")
+        self.assertRegex(self.apply("prod --remove web --shared-name lb2", code=1), "(?s)installed the revocations.*this host has a newer one")
 
     def test_a_release_without_isolation_is_refused(self):
         server = self.hosts["zk1"]

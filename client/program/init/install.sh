@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs this directory, which `paddock init` wrote, on a host that has the packages paddockd and paddock.
 #
-#   sh install.sh [--no-start | --keep-going | --restart [--if-needed] | --verify | --remove] [[USER@]HOST]
+#   sh install.sh [--no-start | --restart [--if-needed] | --verify | --remove] [--keep-going] [[USER@]HOST]
 #
 # With HOST, it runs there through ssh, and with sudo unless USER is root. Otherwise it runs on this machine.
 # The first run copies the files to /etc/paddock, and keeps those that were there as NAME.~N~. A server without data is
@@ -11,6 +11,7 @@
 # The exit code is 1 if the host keeps an older certificate or round, or if an invalid line of the revocation list has become
 # a comment. Everything else is installed first.
 # --keep-going only warns of an older certificate or round, so that a script takes a revocation to the other hosts too.
+# A restart still fails if its round cannot be installed.
 # --restart drains and stops the server, installs everything, starts it, and waits until it serves.
 # With --if-needed, a running server restarts only for isolation, a password or a round that it lacks.
 # --verify only checks that the host is ready for this round. A host gets a round only if all others have passed that.
@@ -310,7 +311,7 @@ is_superseded() {
   done
 }
 
-leave_out() { if [ "$option" = --keep-going ]; then warn "$1"; else left_out=$1; fi; } # REASON
+leave_out() { if [ -n "$keep_going" ]; then warn "$1"; else left_out=$1; fi; } # REASON
 
 install_certificate() {
   if [ -z "$unfit" ]; then
@@ -487,12 +488,13 @@ check_id_is_free() {
 Add $host from the current copy. If that line does mean this host, use --no-start"
 }
 
-option='' if_needed='' named='' unverified='' disabled='' left_out='' changes=''
-case ${1-} in --no-start | --keep-going | --restart | --verify | --remove) option=$1 && shift ;; esac
+option='' if_needed='' keep_going='' named='' unverified='' disabled='' left_out='' changes=''
+case ${1-} in --no-start | --restart | --verify | --remove) option=$1 && shift ;; esac
 case ${1-} in --if-needed) if_needed=$1 && shift ;; esac
+case ${1-} in --keep-going) keep_going=$1 && shift ;; esac
 # What the script has found out on the operator's machine.
 case ${1-} in --found) named=$2 unverified=$3 && shift 3 ;; esac
-case $#:${1-} in 0: | 1:[!-]*) ;; *) fail "usage: sh $0 [--no-start | --keep-going | --restart [--if-needed] | --verify | --remove] [[USER@]HOST]" ;; esac
+case $#:${1-} in 0: | 1:[!-]*) ;; *) fail "usage: sh $0 [--no-start | --restart [--if-needed] | --verify | --remove] [--keep-going] [[USER@]HOST]" ;; esac
 CDPATH='' cd -- "$(dirname -- "$0")"
 [ -e install.conf ] || fail "install.conf is missing. Copy the whole directory, or run paddock init again"
 host=$(wanted host) rounds=$(wanted ca-rounds) ca=$(wanted ca) password=$(wanted password-time)
@@ -505,7 +507,7 @@ if [ $# = 1 ]; then
   [ "$option" != --verify ] || rm -f verified
   # shellcheck disable=SC2029  # only the script's arguments are expanded here
   tar -chf - . | ssh "$1" 'set -e; copy=$(mktemp -d); trap "rm -rf $copy" EXIT; mkdir "$copy/files"; tar -xmof - -C "$copy/files"
-    $([ "$(id -u)" = 0 ] || echo sudo -n) sh "$copy/files/install.sh"' "$option $if_needed --found '$(other_member "${1#*@}")' '${unverified# }'"
+    $([ "$(id -u)" = 0 ] || echo sudo -n) sh "$copy/files/install.sh"' "$option $if_needed $keep_going --found '$(other_member "${1#*@}")' '${unverified# }'"
   [ "$option" != --verify ] || echo "$rounds $ca" >verified
   exit
 fi
@@ -620,7 +622,13 @@ else
     confirm_access
   fi
   if [ -n "$obstacle" ]; then
-    if [ "$option" = --restart ] || [ "$host_rounds" -ge "$rounds" ]; then fail "$obstacle"; fi
+    [ "$option" != --restart ] || fail "$obstacle"
+    if [ "$host_rounds" -ge "$rounds" ]; then
+      [ -n "$keep_going" ] || fail "$obstacle"
+      warn "$obstacle"
+      report_access
+      finish
+    fi
     leave_out "the certificate is not installed, because $obstacle"
   fi
   if is_running && ! needs_restart; then

@@ -154,6 +154,8 @@ class Planner {
     add_removal_steps();
     add_user_steps();
     if (turns_isolation_on_) add_isolation_steps();
+    if (!install_option().empty() && !(request_.shared_names.empty() && removed_names_.empty()))
+      script_.add_installs("Check that every server has its new certificate.");
     return ok_status();
   }
 
@@ -312,8 +314,8 @@ class Planner {
     if (plan_.changes_password) {
       script_.add_restarts(
           "Change the super password, which makes any certificate the super user. The servers restart one at "
-          "a "
-          "time.");
+          "a time.",
+          install_option());
     }
     return ok_status();
   }

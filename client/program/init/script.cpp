@@ -14,8 +14,8 @@ void Script::add_installs(const std::string& purpose, std::string_view option) {
   for (const Server& server : plan_.inventory.members()) add(purpose, install(server, option));
 }
 
-void Script::add_restarts(const std::string& purpose) {
-  add_installs(purpose, "--restart --if-needed");
+void Script::add_restarts(const std::string& purpose, std::string_view option) {
+  add_installs(purpose, fmt::format("--restart --if-needed{}{}", option.empty() ? "" : " ", option));
   if (plan_.inventory.voter_count() < 3)
     plan_.warnings.emplace_back("With fewer than three voters, each restart interrupts the service");
 }

@@ -22,7 +22,7 @@ class Script {
   // Runs install.sh for every member.
   void add_installs(const std::string& purpose, std::string_view option = {});
   // The same with a restart of those that need one. Warns if the ensemble is too small to serve meanwhile.
-  void add_restarts(const std::string& purpose);
+  void add_restarts(const std::string& purpose, std::string_view option = {});
 
   std::string path(const std::string& relative) const { return shell_word(directory_ + relative); }
   std::string install(const Server& server, std::string_view option = {}) const;
