@@ -3,9 +3,7 @@
 
   unread_clients.py SERVER --shell PADDOCK [--directory DIR] [test names]
 """
-import ctypes
 import socket
-import struct
 import subprocess
 import sys
 from pathlib import Path
@@ -23,14 +21,12 @@ from response_memory import LIMIT, NO_THREADS, THREADS, TIMEOUT_MS, anonymous_pe
 PATIENCE_S = 120
 SHORT_TIMEOUT_MS = 4000
 EPHEMERAL = 1
-SO_ATTACH_FILTER = 26
-BPF_RETURN = 6
+IP_MINTTL = 21
 
 
 def drop_all_packets(client: socket.socket) -> None:
     """The kernel acknowledges nothing on this socket any more, as if its host were dead. This needs no privileges."""
-    program = ctypes.create_string_buffer(struct.pack("HBBI", BPF_RETURN, 0, 0, 0))
-    client.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(program)))
+    client.setsockopt(socket.IPPROTO_IP, IP_MINTTL, 255)
 
 
 class Writer(Session):

@@ -1,6 +1,6 @@
 #include "server/net/clients/backlog_watch.h"
 
-#include <linux/filter.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include "server_fixture.h"
@@ -101,13 +101,14 @@ TEST_CASE("an unread client is heard only while its host acknowledges the output
   CHECK(fixture.read(client, 8) == framed("pong"));
   for (int i = 0; i < 2; ++i) fixture.await_report("heard");
 
-  sock_filter drop_all{BPF_RET | BPF_K, 0, 0, 0};
-  const sock_fprog program{1, &drop_all};
-  REQUIRE(::setsockopt(client.native_handle(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0);
+  // The kernel drops packets with a lower TTL. Unlike a filter on a TCP socket, this needs no privileges.
+  const auto require_ttl = [&](int ttl) {
+    REQUIRE(::setsockopt(client.native_handle(), IPPROTO_IP, IP_MINTTL, &ttl, sizeof ttl) == 0);
+  };
+  require_ttl(255);
   fixture.server->send(id, framed("pong"), false);
   fixture.await_report("silent");
-  const int unused = 0;
-  REQUIRE(::setsockopt(client.native_handle(), SOL_SOCKET, SO_DETACH_FILTER, &unused, sizeof unused) == 0);
+  require_ttl(0);
   fixture.await_report("heard");
 
   fixture.echo = false;
