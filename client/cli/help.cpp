@@ -187,10 +187,11 @@ std::string markdown_flags(const std::vector<FlagSpec>& flags) {
 }
 
 // `model`: an earlier command with the same details, whose options are not repeated, or null.
-std::string markdown_command(const Command& command, std::string_view heading, const Command* model = nullptr) {
+std::string markdown_command(const Command& command, std::string_view heading,
+                             const Command* model = nullptr) {
   std::vector<FlagSpec> flags = command.flags;
   std::erase_if(flags, [model](const FlagSpec& flag) {
-    return flag == kDigestFlag || (model != nullptr && std::ranges::contains(model->flags, flag));
+    return flag == kDigestFlag || (model != nullptr && std::ranges::count(model->flags, flag) > 0);
   });
   std::string summary = markdown(command.summary);
   summary.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(summary.front())));
