@@ -247,7 +247,7 @@ class Responder {
     return query_.before == Zxid{} ? query_.now : std::min(query_.now, Zxid{query_.before.value - 1});
   }
   // The changes after this transaction are wanted.
-  Zxid lower_bound() const { return std::max(reach_.first, query_.after_zxid); }
+  Zxid lower_bound() const { return std::max(reach_.first, std::min(query_.after_zxid, query_.now)); }
   size_t most_changes() const {
     const bool has_limit = query_.options && query_.options->most_changes > 0;
     return has_limit ? static_cast<size_t>(query_.options->most_changes) : SIZE_MAX;
