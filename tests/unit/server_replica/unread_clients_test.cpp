@@ -46,7 +46,7 @@ struct ThrottlingServer : Server {
   }
   Client aiozk() {
     client::ConnectRequest request = new_session();
-    request.password = std::string(1, '\0');
+    request.password = std::string_view("\0", 1);
     return come(request);
   }
   void fill(Client& client) {

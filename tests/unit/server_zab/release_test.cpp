@@ -15,7 +15,7 @@ using quorum::PacketType;
 constexpr int32_t kWithoutSummary = -1;
 
 int32_t any_peer_release() {
-  return GENERATE(kWithoutSummary, kRelease06OrEarlier, this_release() - 2, this_release() - 1,
+  return GENERATE(as<int32_t>(), kWithoutSummary, kRelease06OrEarlier, this_release() - 2, this_release() - 1,
                   this_release(), this_release() + 5);
 }
 

@@ -253,8 +253,9 @@ TEST_CASE("set or create logs the ordinary operation that fits the outstanding w
 TEST_CASE("set or create needs the permission of the operation that it becomes, and keeps an ACL") {
   Service service;
   const Caller caller = service.connect();
-  const int32_t on_parent = GENERATE(client::kPermCreate, client::kPermAll & ~client::kPermCreate);
-  const int32_t on_node = GENERATE(client::kPermWrite, client::kPermAll & ~client::kPermWrite);
+  const int32_t on_parent =
+      GENERATE(as<int32_t>(), client::kPermCreate, client::kPermAll & ~client::kPermCreate);
+  const int32_t on_node = GENERATE(as<int32_t>(), client::kPermWrite, client::kPermAll & ~client::kPermWrite);
   service.write(caller, create("/a"));
   service.write(caller, create("/a/old", "", 0, list_for("world", "anyone", on_node)));
   service.write(caller, set_acl("/a", list_for("world", "anyone", on_parent)));
