@@ -4,6 +4,12 @@
 
 #include <atomic>
 
+// Null unless the program uses AddressSanitizer, which it can do without rebuilding this library.
+// NOLINTBEGIN(readability-identifier-naming)
+extern "C" [[gnu::weak]] void* __asan_get_current_fake_stack();
+extern "C" [[gnu::weak]] void* __asan_addr_is_in_fake_stack(void* stack, void* at, void** begin, void** end);
+// NOLINTEND(readability-identifier-naming)
+
 namespace paddock::blocking {
 namespace {
 
@@ -23,12 +29,19 @@ StackBounds stack_of_this_thread() {
   return {reinterpret_cast<uintptr_t>(low), reinterpret_cast<uintptr_t>(low) + size};
 }
 
+// AddressSanitizer keeps each thread's local variables on a second stack.
+bool is_on_sanitizer_stack(const void* object) {
+  if (__asan_get_current_fake_stack == nullptr) return false;
+  void* const stack = __asan_get_current_fake_stack();
+  return __asan_addr_is_in_fake_stack(stack, const_cast<void*>(object), nullptr, nullptr) != nullptr;
+}
+
 // Only the used part of the stack counts, because the heap can grow into the bounds of an unlimited stack.
 [[gnu::noinline]] bool is_local_variable(const void* object) {
   thread_local const StackBounds stack = stack_of_this_thread();
   const auto frame = reinterpret_cast<uintptr_t>(__builtin_frame_address(0));
   const auto address = reinterpret_cast<uintptr_t>(object);
-  return stack.low <= frame && frame <= address && address < stack.high;
+  return (stack.low <= frame && frame <= address && address < stack.high) || is_on_sanitizer_stack(object);
 }
 
 }  // namespace

@@ -187,8 +187,7 @@ void a_moved_guard_belongs_to_the_thread_that_checks_it(const std::string& serve
   start.put(true);
 }
 
-// AddressSanitizer can move local variables off the stack.
-[[gnu::no_sanitize_address]] void a_guard_in_a_local_variable_needs_no_check(const std::string& servers) {
+void a_guard_in_a_local_variable_needs_no_check(const std::string& servers) {
   Disconnectable client(servers);
   Lock lock(client.zk, "/again/local", {.lost_when = kAtOnce, .reentrant = true});
   const LockGuard outer = OK(lock.acquire(kPatience));
