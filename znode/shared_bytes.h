@@ -46,7 +46,7 @@ class Lender {
  public:
   Bytes lend(std::string_view bytes, const OutdatedBytes& outdated) {
     if (!loan_) loan_ = std::make_shared<Loan>(outdated);
-    return {{loan_, bytes.data()}, bytes.size()};
+    return {{loan_, bytes.data()}, bytes.size()};  // NOLINT(bugprone-suspicious-stringview-data-usage)
   }
   bool is_lent() {
     if (loan_.use_count() > 1) return true;

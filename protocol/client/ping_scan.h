@@ -18,7 +18,7 @@ inline int32_t scan_pings(std::string_view& input) {
   constexpr int32_t kPingLength = 8;
   int32_t pings = 0;
   while (input.size() >= kLengthBytes) {
-    const int32_t length = jute::load_int(input.data());
+    const int32_t length = jute::load_int(input.data());  // NOLINT(bugprone-suspicious-stringview-data-usage)
     if (length < 0 || static_cast<size_t>(length) > input.size() - kLengthBytes) break;
     if (length == kPingLength &&
         jute::load_int(input.data() + kTypeOffset) == static_cast<int32_t>(OpCode::ping))

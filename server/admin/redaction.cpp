@@ -36,7 +36,7 @@ bool Redaction::shows_user(std::string_view user) const {
   return shows_sessions_ && !user.starts_with(kEtcdUser);
 }
 
-const Redaction::Requester& Redaction::visible(const Requester& client) {
+Redaction::Requester Redaction::visible(const Requester& client) {
   if (!client || client->user.empty() || shows_user(client->user)) return client;
   Requester& replacement = clients_[client];
   if (!replacement)

@@ -32,7 +32,7 @@ class Redaction {
 
   const std::string& visible(const std::string& path);
   bool shows_user(std::string_view user) const;
-  const Requester& visible(const Requester& client);
+  Requester visible(const Requester& client);
 
   const ServerView& view_;
   const Caller caller_;

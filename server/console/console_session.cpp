@@ -73,6 +73,7 @@ std::optional<std::string> ConsoleSession::next_frame(Instant now) {
 void ConsoleSession::take(std::string_view bytes) {
   constexpr size_t kLengthBytes = 4;
   while (bytes.size() >= kLengthBytes) {
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it reads four bytes, not a C string
     const auto length = static_cast<size_t>(jute::load_int(bytes.data()));
     take_frame(bytes.substr(kLengthBytes, length));
     bytes.remove_prefix(std::min(kLengthBytes + length, bytes.size()));

@@ -127,6 +127,7 @@ struct Session {
 
 class Generator {
  public:
+  // NOLINTNEXTLINE(bugprone-random-generator-seed): every run must send the same load
   Generator(uint16_t port, size_t tables) : tables_(tables), sessions_(tables * kReplicas) {
     while (text_.size() < (1 << 20)) {
       text_ += "format version: 4\nsource replica: replica-" + std::to_string(below(20)) +
@@ -192,7 +193,8 @@ class Generator {
               << static_cast<double>(now_ns() - begin_ns) / kSecondNs << R"(, "own_cpu_s": )"
               << static_cast<double>(std::clock() - cpu_before) / CLOCKS_PER_SEC << R"(, "p50_ms": )"
               << ms(50) << R"(, "p99_ms": )" << ms(99) << R"(, "p99.9_ms": )" << ms(99.9) << R"(, "max_ms": )"
-              << ms(100) << "}" << std::endl;
+              << ms(100) << "}\n"
+              << std::flush;
   }
 
   void wait_for_input() {
@@ -343,6 +345,7 @@ class Generator {
   void take_frame(Session& session, std::string_view frame) {
     constexpr size_t kHeaderBytes = 16;
     if (frame.size() < kHeaderBytes) fail("a response has no header");
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it reads four bytes, not a C string
     const int32_t xid = jute::load_int(frame.data());
     if (xid == kPingXid) return;
     if (xid == kEventXid) return take_event(session, frame);
@@ -510,7 +513,7 @@ int main(int argc, char** argv) {
   Generator generator(static_cast<uint16_t>(std::stoi(argv[1])), std::stoul(argv[2]));
   generator.fill();
   generator.set_watches();
-  std::cout << "{}" << std::endl;
+  std::cout << "{}\n" << std::flush;
   for (double seconds = 0, rate = 0; generator.wait_for_input(), std::cin >> seconds >> rate;)
     generator.run(seconds, rate);
 }

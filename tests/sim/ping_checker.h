@@ -69,6 +69,7 @@ class PingChecker {
 
   static int32_t xid_of(std::string_view frames) { return jute::load_int(frames.data() + 4); }
   static void drop_frame(std::string_view& frames) {
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it reads four bytes, not a C string
     frames.remove_prefix(4 + static_cast<size_t>(jute::load_int(frames.data())));
   }
   bool is_last_moment(Instant now) const {

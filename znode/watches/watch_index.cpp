@@ -15,7 +15,7 @@ void WatchIndex::Name::assign(std::string_view text) {
   char* target = bytes_.data();
   if (text.size() > bytes_.size()) {
     target = std::allocator<char>().allocate(text.size());
-    std::memcpy(bytes_.data(), &target, sizeof target);
+    std::memcpy(bytes_.data(), static_cast<const void*>(&target), sizeof target);
   }
   std::ranges::copy(text, target);
   size_ = static_cast<uint32_t>(text.size());
@@ -23,7 +23,7 @@ void WatchIndex::Name::assign(std::string_view text) {
 
 char* WatchIndex::Name::allocated() const {
   char* address = nullptr;
-  std::memcpy(&address, bytes_.data(), sizeof address);
+  std::memcpy(static_cast<void*>(&address), bytes_.data(), sizeof address);
   return address;
 }
 

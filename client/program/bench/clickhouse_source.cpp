@@ -122,6 +122,7 @@ void ClickHouseSource::add_replacement(Directory& directory, size_t connection) 
 
 // The header of a failed multi reports success. Its first result has the type -1, which is no list's count.
 ErrorCode ClickHouseSource::error_in(std::string_view body) const {
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it reads four bytes, not a C string
   if (body.size() < sizeof(int32_t) || jute::load_int(body.data()) != static_cast<int32_t>(OpCode::error))
     return ErrorCode::ok;
   jute::Reader reader(body);

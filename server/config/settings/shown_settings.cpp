@@ -27,6 +27,7 @@ std::string shown_value(std::string_view key, const std::string& value) {
 
 std::vector<std::pair<std::string, std::string>> shown_properties(const config::Config& config) {
   std::vector<std::pair<std::string, std::string>> shown;
+  shown.reserve(config.properties.size());
   for (const auto& [key, property] : config.properties)
     shown.emplace_back("zookeeper." + key, shown_value(key, property.value));
   return shown;

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-struct ldns_struct_buffer;
+struct ldns_struct_buffer;  // NOLINT(readability-identifier-naming): ldns defines it
 
 namespace paddock::catalog {
 

@@ -23,6 +23,7 @@ std::string run_bcrypt(std::string_view password, const char* setting) {
 
 std::string hash_password(std::string_view password, int cost) {
   std::array<char, CRYPT_GENSALT_OUTPUT_SIZE> setting{};
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the view is of a whole literal
   if (::crypt_gensalt_rn(kBcryptPrefix.data(), static_cast<unsigned long>(cost), nullptr, 0, setting.data(),
                          CRYPT_GENSALT_OUTPUT_SIZE) == nullptr) {
     return {};

@@ -25,6 +25,7 @@ int64_t grpc_timeout_ms(std::string_view text) {
   if (text.size() < 2 || text.size() > 9) return -1;
   uint32_t count = 0;
   const char* const unit = &text.back();
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): `unit` is the end
   if (std::from_chars(text.data(), unit, count).ptr != unit) return -1;
   const int64_t n = std::max<int64_t>(count, 1);
   constexpr int64_t kYearMs = int64_t{365} * 86'400'000;

@@ -178,8 +178,8 @@ std::optional<int64_t> LearnerRequests::behind(ServerId observer, Instant now) c
 
 void LearnerRequests::synced(SessionOwner learner, std::string answer, Now now) {
   const LinkId link{learner.value};
-  engine_.send_to_learner(link, PacketType::sync, Zxid{},
-                          answer.empty() ? Bytes() : Bytes(std::move(answer)));
+  const Bytes data = answer.empty() ? Bytes() : Bytes(std::move(answer));
+  engine_.send_to_learner(link, PacketType::sync, Zxid{}, data);
   const auto order = orders_.find(link);
   if (order == orders_.end() || --order->second.syncs > 0) return;
   std::deque<Order::Held> behind = std::move(order->second.behind);

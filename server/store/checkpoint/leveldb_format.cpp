@@ -71,6 +71,7 @@ RecordsEnd for_each_record(std::string_view file, Use use) {
     const size_t length = load<uint16_t>(rest.data() + 4);
     if (kFragmentHeaderBytes + length > room) return RecordsEnd::invalid;
     if (kFragmentHeaderBytes + length > rest.size()) return RecordsEnd::cut_short;
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it reads four bytes, not a C string
     if (load<uint32_t>(rest.data()) != masked_crc32c(rest.substr(6, 1 + length))) return RecordsEnd::invalid;
     const char type = rest[6];
     const bool begins = type == kOnlyFragment || type == kFirstFragment;

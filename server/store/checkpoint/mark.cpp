@@ -19,6 +19,7 @@ bool add_to_checksum(const TableScan::Entry& entry, znode::StateChecksum& sums) 
   if (entry.key.starts_with(znode::kSessionKey)) {
     if (entry.key.size() != 9 || entry.value.size() != 4) return false;
     sums.session_hash +=
+        // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it reads four bytes, not a C string
         znode::session_hash_share(jute::load_long(entry.key.data() + 1), jute::load_int(entry.value.data()));
     return true;
   }
@@ -46,6 +47,7 @@ std::string encode_mark(const Mark& mark) {
 }
 
 Result<Mark> decode_mark(const std::string& directory, std::string_view bytes) {
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it reads four bytes, not a C string
   const uint32_t version = bytes.size() < 4 ? kCheckpointVersion : load<uint32_t>(bytes.data());
   if (version != kCheckpointVersion) {
     return make_fault(FaultKind::corrupt, "{}: checkpoint format version {}; this server reads version {}",

@@ -201,6 +201,7 @@ class TableCursor final : public leveldb::RandomAccessFile {
   bool is_suspended() const { return !entries_; }
   // Requires: !is_suspended().
   std::string_view value() const { return value_; }
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it reads four bytes, not a C string
   size_t value_bytes() const { return reads_outline_ ? load<uint32_t>(value_.data()) : value_.size(); }
 
   // Moves to the next entry, or resumes at the current one. False at the end, and after a fault.

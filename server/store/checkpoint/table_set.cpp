@@ -20,6 +20,7 @@ constexpr std::string_view kKeptManifestSuffix = ".manifest";
 std::optional<uint64_t> file_number(std::string_view name, std::string_view suffix) {
   uint64_t number = 0;
   const char* const end = name.data() + name.size();
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it stops at `end`
   const auto [rest, error] = std::from_chars(name.data(), end, number);
   if (error != std::errc() || std::string_view(rest, end) != suffix) return std::nullopt;
   return number;

@@ -49,7 +49,8 @@ bool SessionShares::has_room(SessionId session, int64_t bytes) const {
 
 void SessionShares::add(SessionId session, int64_t bytes) {
   used_bytes_ += bytes;
-  if ((held_[session.value] += bytes) == 0) held_.erase(session.value);
+  const int64_t held = held_[session.value] += bytes;
+  if (held == 0) held_.erase(session.value);
 }
 
 void SessionShares::clear() {

@@ -37,7 +37,7 @@ T value_of(client::Outcome<T> outcome, const char* file, int line) {
 // For a check that only probes a lock, and so means to release it at the end of the expression.
 template <class T>
 const T& probed(const T& temporary) {
-  return temporary;
+  return temporary;  // NOLINT(bugprone-return-const-ref-from-parameter): used within the expression
 }
 
 // Carries values from callbacks to the thread that checks them.

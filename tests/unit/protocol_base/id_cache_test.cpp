@@ -9,7 +9,7 @@
 namespace paddock {
 
 TEST_CASE("an IdCache returns an id's own object or nothing, through collisions, growth and erasure") {
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   std::map<ConnectionId, int> objects;
   IdCache<ConnectionId, int> cache;
   int wrong = 0;

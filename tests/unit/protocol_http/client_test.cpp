@@ -52,6 +52,7 @@ TEST_CASE("a response is complete only if its framing says so") {
   ClientPair pair;
   pair.respond("HTTP/1.1 200 OK\r\n" + rest);
   pair.server.close();
+  // NOLINTNEXTLINE(bugprone-unused-return-value): the error stays in `pair`
   while (!pair.error && !pair.client->is_done()) pair.receive();
   CHECK(pair.error.failed() == !is_complete);
   if (is_complete) CHECK(pair.client->take_body() == "xy");

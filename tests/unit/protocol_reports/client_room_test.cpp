@@ -147,7 +147,7 @@ TEST_CASE("what a server does not report is no evidence of a shortage") {
 }
 
 TEST_CASE("the limits that a refusal names end it, and lower ones do not") {
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   const auto below = [&random](int64_t end) {
     return std::uniform_int_distribution<int64_t>(0, end - 1)(random);
   };

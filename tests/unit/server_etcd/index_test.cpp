@@ -22,7 +22,8 @@ struct IndexedLog {
 
   void add(std::string data) {
     const Position position = position_of(++revision);
-    if (!index.add(position, nodes[position] = std::move(data))) FAIL("a change is refused");
+    const auto& node = nodes[position] = std::move(data);
+    if (!index.add(position, node)) FAIL("a change is refused");
   }
   void put(std::string_view key, int64_t lease = 0) {
     add(encode(KeyValue{key, 1, revision + 1, 1, "v", lease}));

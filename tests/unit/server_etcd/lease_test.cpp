@@ -36,6 +36,7 @@ TEST_CASE("keep-alives are answered in order, and only long leases are logged") 
   node.half_close(stream);
   cluster.run();
   std::vector<int64_t> ttls;
+  ttls.reserve(stream.messages.size());
   for (const std::string& message : stream.messages)
     ttls.push_back(parsed<LeaseKeepAliveResponse>(message).ttl);
   CHECK(ttls == std::vector<int64_t>{60, 0, 10, 60});

@@ -137,7 +137,7 @@ TEST_CASE("TlsSession: no record stays unread, wherever the network splits the b
 
 TEST_CASE("TlsSession: records of any size arrive whole in pieces of any size") {
   RelayedTls tls(GENERATE("TLSv1.2", "TLSv1.3"));
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   const auto any_size = [&] { return 1 + random() % (size_t{2} << (random() % 15)); };
   for (int round = 0; round < 100; ++round) {
     std::string sent;
@@ -213,7 +213,7 @@ TEST_CASE("TlsSession: a batch that the socket takes in part is completed by ret
   RelayedTls tls(GENERATE("TLSv1.2", "TLSv1.3"));
   set_send_buffer(tls.server(), GENERATE(20'000, 45'000, 100'000));
   const std::string text = counting_text(2'000'000);
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   std::string received;
   int stalls = 0;
   for (std::string_view rest = text; !rest.empty();) {

@@ -55,6 +55,7 @@ struct KeeperServer : Server {
   }
   static void scan(Client& reader) {
     std::vector<std::pair<OpCode, std::string>> reads;
+    reads.reserve(kValues);
     for (size_t i = 0; i < kValues; ++i)
       reads.emplace_back(OpCode::get_data, jute::encoded(client::PathWatchRequest{path_of(i), i >= 8}));
     reader.send(OpCode::multi_read, keeper_multi(reads));

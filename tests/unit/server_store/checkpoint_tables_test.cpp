@@ -115,7 +115,7 @@ TEST_CASE("new nodes are written to the checkpoint once, in whatever order their
   CheckpointedTree tree(env, {.delta_bytes = 256 << 10});
   REQUIRE(tree.open().ok());
   const bool is_random = GENERATE(false, true);
-  std::mt19937_64 random(1);
+  std::mt19937_64 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   for (uint64_t number = 0; number < 2000; ++number) {
     tree.put(fmt::format("/{:x}", is_random ? random() : number), 4096);
     tree.flush_if_due();
@@ -144,7 +144,7 @@ TEST_CASE("random overwrites cost less than twice their size, and the checkpoint
   CheckpointedTree tree(env, {.delta_bytes = 64 << 10});
   REQUIRE(tree.open().ok());
   constexpr size_t kNodes = 400;
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   for (int number = 0; number < 3000; ++number) {
     tree.put(fmt::format("/{}", random() % kNodes), 4096);
     tree.flush_if_due();
@@ -161,7 +161,7 @@ TEST_CASE("on a small volume, garbage is collected before it fills the free spac
   std::atomic<uint64_t> used = 0;
   CheckpointedTree tree(env, {.delta_bytes = 16 << 10, .free_bytes = [&] { return kVolumeBytes - used; }});
   REQUIRE(tree.open().ok());
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   for (int number = 0; number < 2000; ++number) {
     tree.put(fmt::format("/{}", random() % kNodes), 4096);
     tree.flush_if_due();
@@ -177,7 +177,7 @@ TEST_CASE("on a nearly full volume, a delta waits until the garbage is less than
   constexpr uint64_t kFreeBytes = kNodes * 4096 / 8;
   CheckpointedTree tree(env, {.delta_bytes = 16 << 10, .free_bytes = [] { return kFreeBytes; }});
   REQUIRE(tree.open().ok());
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   for (size_t number = 0; number < 3 * kNodes; ++number) {
     tree.put(fmt::format("/{}", number < kNodes ? number : random() % kNodes), 4096);
     tree.flush_if_due();
@@ -423,7 +423,7 @@ TEST_CASE("LevelDB and the checkpoint take turns on one directory") {
   const tests::TemporaryDirectory directory;
   CheckpointedTree tree(posix_env(), {.delta_bytes = 8 << 10, .max_tables = 8, .merge_width = 3},
                         directory.path());
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   EarlierCheckpoint(directory.path()).write(tree.state.full_delta());
   tree.state.record_changes(true);
   for (int turn = 0; turn < 4; ++turn) {

@@ -32,7 +32,7 @@ std::optional<std::vector<std::string>> values_in(Env& env, const std::shared_pt
 TEST_CASE("compression pauses after a block that does not shrink, and resumes later") {
   const size_t value_bytes = GENERATE(4096U, 65'536U);
   std::vector<std::string> values((2 << 20) / value_bytes, std::string(value_bytes, '.'));
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   for (size_t at = 0; at < 65'536; ++at)
     values[at / value_bytes][at % value_bytes] = static_cast<char>(random());
   FaultyEnv env;
@@ -82,7 +82,7 @@ TEST_CASE("a table whose keys are a large part of it keeps no outline in memory"
 
 TEST_CASE("the entries of a delta are ordered bytewise, and the last one of each key counts") {
   constexpr std::string_view kAlphabet("\0\1a\xff", 4);
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must be repeatable
   znode::Delta delta;
   for (int count = GENERATE(0, 1, 50, 3000); count > 0; --count) {
     std::string key(random() % 20, 'a');

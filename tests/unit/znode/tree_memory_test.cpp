@@ -77,6 +77,7 @@ TEST_CASE("a tree keeps its content, and reports every move, when changes come b
     } else if (found != model.end() || !shrinks) {
       const NodeIndex node = found != model.end() ? found->second.node : add_top_node(tree, path, "first");
       tree.set_data(node, path, value, tree.persisted(node));
+      // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): only the address is compared
       model[path] = {node, std::move(value), tree.data(node).view().data()};
     }
     if (round % 40 == 0) tree.compact(moved);

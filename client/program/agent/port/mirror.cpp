@@ -32,6 +32,7 @@ std::shared_ptr<Mirror> Mirror::open(Connection& connection, Scope scope, Listen
 template <class T, class Handler>
 client::Callback<T> Mirror::guarded(Handler handler) {
   return [weak = weak_from_this(), generation = generation_,
+          // NOLINTNEXTLINE(performance-unnecessary-value-param): some handlers keep the outcome
           handler = std::move(handler)](client::Outcome<T> outcome) {
     const auto self = weak.lock();
     if (!self || self->generation_ != generation) return;
